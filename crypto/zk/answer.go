@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
@@ -13,8 +14,9 @@ import (
 // PublicKey is the collective key (b, a), prepared once for all answers under
 // it. Safe for concurrent use.
 type PublicKey struct {
-	b, a     lifted          // centred
-	spectrum func() spectrum // of cen(b) + T·cen(a), computed by the first prover
+	b, a     lifted                // centred
+	spectrum func() spectrum       // of cen(b) + T·cen(a), computed by the first prover
+	windows  func() (a, b *window) // for c1 and c0, computed for the first proof
 }
 
 // NewPublicKey prepares a collective key. It refuses residues that are not
@@ -25,7 +27,11 @@ func newPublicKey(sh shape, a, b Residues) (*PublicKey, error) {
 	if err := checkAll(sh.n, named{"a", a}, named{"b", b}); err != nil {
 		return nil, fmt.Errorf("prepare collective key: %w", err)
 	}
-	return &PublicKey{lift(b, true), lift(a, true), sync.OnceValue(func() spectrum { return transformRaw(fold(b, a, true)) })}, nil
+	return &PublicKey{
+		b: lift(b, true), a: lift(a, true),
+		spectrum: sync.OnceValue(func() spectrum { return transformRaw(fold(b, a, true)) }),
+		windows:  sync.OnceValues(func() (*window, *window) { return foldedWindow(sh, a, sh.n), foldedWindow(sh, b, Opened) }),
+	}, nil
 }
 
 // ProveAnswer returns a proof of st. After [ErrReencrypt] the caller must
@@ -39,8 +45,9 @@ func (k *Keys) ProveAnswer(ctx context.Context, st AnswerStatement, w AnswerWitn
 	return k.prove(ctx, st, a)
 }
 
+// circuit chooses answer16 for the patients' figures, because answer4 has no room for them.
 func (st AnswerStatement) circuit() Circuit {
-	if len(st.Pseudonyms) <= 4 {
+	if len(st.Pseudonyms) <= 4 && st.Sel&selFigures == 0 {
 		return Answer4
 	}
 	return Answer16
@@ -65,7 +72,16 @@ func (st AnswerStatement) bind(sh shape, vk [32]byte) (publicInputs, error) {
 	digest := statementDigest("statnet/v1/zk/answer", vk[:], []byte(st.Origin), st.QueryID[:], []byte(st.Gateway), st.PKID[:],
 		binary.BigEndian.AppendUint16(nil, st.Part), binary.BigEndian.AppendUint64(nil, st.From), binary.BigEndian.AppendUint64(nil, st.To),
 		joinPseudonyms(st.Pseudonyms), st.Ciphertext[:])
-	return st.legacyInputs(sh, digest, com), nil
+	if sh.isLegacy() {
+		return st.legacyInputs(sh, digest, com), nil
+	}
+	hashed := append([]fr.Element{digest, fr.NewElement(st.Sel)}, com...)
+	return func(gamma *fr.Element) []fr.Element {
+		if gamma == nil {
+			return slices.Concat(hashed, make([]fr.Element, sh.numEvaluations(1)))
+		}
+		return slices.Concat(hashed, st.runs().at(sh, *gamma))
+	}, nil
 }
 
 // joinPseudonyms concatenates the pseudonyms into one field of the digest.
@@ -100,22 +116,40 @@ func (st AnswerStatement) check(sh shape) error {
 	if st.Sel&(selHistogram|selRhythm) != 0 && uint64(p)*(st.To-st.From) > maxHistogram {
 		return fmt.Errorf("histogram of %d patients over %d epochs could carry, at most %d together: %w", p, st.To-st.From, maxHistogram, ErrStatement)
 	}
+	if st.Sel&selAll != 0 && uint64(p)*(st.To-st.From) > MaxAllEpochs {
+		return fmt.Errorf("all intervals of %d patients over %d epochs could carry, at most %d together: %w", p, st.To-st.From, MaxAllEpochs, ErrStatement)
+	}
+	if st.Sel&selFigures != 0 && len(slices.Compact(slices.Clone(st.Pseudonyms))) != p {
+		return fmt.Errorf("a patient in two slots would count twice: %w", ErrStatement)
+	}
 	if st.PublicKey == nil || len(st.PublicKey.b.v) != sh.n {
 		return fmt.Errorf("collective key is missing: %w", ErrStatement)
 	}
-	return checkAll(sh.n, named{"c0", st.C0}, named{"c1", st.C1})
+	proven := Opened
+	if sh.isLegacy() {
+		proven = sh.n
+	}
+	if err := st.C0.check("c0", proven); err != nil {
+		return err
+	}
+	return st.C1.check("c1", sh.n)
 }
 
-// checkSelection rejects bits that the circuit does not know. It also rejects
-// cells selected together with values that occupy the same coefficients or
-// would disclose the suppressed cells.
+// checkSelection rejects bits that the circuit does not know. It also rejects cells selected
+// together with values that occupy the same coefficients or would disclose the suppressed cells, and
+// pooled sums beside the patients' figures, which weight each patient differently.
 func (st AnswerStatement) checkSelection(sh shape) error {
-	const besideCells = 1 | 1<<10 | 1<<11 | selFirstPart | selCellRhythm
+	const (
+		besideFigures = 1 | selFirstPart | selFigures
+		besideCells   = 1 | 1<<valueOBS | 1<<valueREJ | selFirstPart | selCellRhythm
+	)
 	switch {
 	case !sh.countsRhythm() && st.Sel>>16 != 0:
 		return fmt.Errorf("selection %04x: %s knows 16 bits: %w", st.Sel, System1, ErrStatement)
-	case st.Sel>>selBits != 0 || st.Sel>>(selCellRhythmBit+1)<<(selCellRhythmBit+1)&(1<<selCells-1) != 0:
+	case st.Sel>>selBits != 0, sh.isLegacy() && st.Sel&(selFigures|selAll) != 0:
 		return fmt.Errorf("selection %04x has unknown bits: %w", st.Sel, ErrStatement)
+	case st.Sel&selFigures != 0 && st.Sel&^besideFigures != 0:
+		return fmt.Errorf("selection %04x has pooled sums beside the patients' figures: %w", st.Sel, ErrStatement)
 	case st.Sel>>selCells != 0 && st.Sel&(1<<selCells-1)&^besideCells != 0:
 		return fmt.Errorf("selection %04x has totals beside cells: %w", st.Sel, ErrStatement)
 	}
@@ -149,7 +183,23 @@ func answerAttempt(sh shape, st AnswerStatement, w AnswerWitness) (*attempt, err
 	if err := st.checkWitness(sh, w); err != nil {
 		return nil, err
 	}
-	return legacyAnswerAttempt(sh, st, w)
+	if sh.isLegacy() {
+		return legacyAnswerAttempt(sh, st, w)
+	}
+	c0, c1 := st.remainders(w.U, w.M)
+	if !errorsAre(c0, w.E0) || !errorsAre(c1, w.E1) {
+		return nil, fmt.Errorf("ciphertext is not that of its randomness: %w", ErrWitness)
+	}
+	if !quotientsFit(c0, rangeR) || !quotientsFit(c1, rangeR) {
+		return nil, fmt.Errorf("answer: %w", ErrReencrypt)
+	}
+	limbs, err := w.limbs(st.Sel)
+	if err != nil {
+		return nil, err
+	}
+	a := newAnswerCircuit(sh, st.slots())
+	a.assign(st, w, limbs, c0, c1)
+	return a.complete(assigner{}, st.Sel), nil
 }
 
 // checkWitness rejects a witness that cannot satisfy the circuit, before any

@@ -76,10 +76,10 @@ func TestCRT(t *testing.T) {
 // integers, where they are largest, at the border of the signs, and at points
 // with which a geometric series cannot be divided.
 func TestEvaluation(t *testing.T) {
-	s := newSampler(toyShape, 5)
+	s := newSampler(legacyToy, 5)
 	x, y := s.uniform(), s.uniform()
 	constant := func(c int128) Residues {
-		r := Residues{make([]uint64, toyShape.n), make([]uint64, toyShape.n)}
+		r := Residues{make([]uint64, legacyToy.n), make([]uint64, legacyToy.n)}
 		for i := range r.Q0 {
 			r.Q0[i], r.Q1[i] = c.mod(q0), c.mod(q1)
 		}
@@ -89,7 +89,7 @@ func TestEvaluation(t *testing.T) {
 	for name, gamma := range map[string]fr.Element{"random": someChallenges.gamma, "0": {}, "1": fr.One(), "-1": minusOne()} {
 		for i, pair := range [][2]Residues{{x, y}, {largest, largest}, {border, beyond}, {x.head(100), y}, {Residues{}, y}, {x, Residues{}}} {
 			for _, centre := range []bool{false, true} {
-				got := newPowers(gamma, toyShape.n).at(pair[0], pair[1], centre)
+				got := newPowers(gamma, legacyToy.n).at(pair[0], pair[1], centre)
 				if want := slowEvaluation(gamma, pair[0], pair[1], centre); got.BigInt(new(big.Int)).Cmp(want) != 0 {
 					t.Errorf("at %s, pair %d, centre %v: evaluation = %v, want %v", name, i, centre, &got, want)
 				}
@@ -124,7 +124,7 @@ func BenchmarkInnerProduct(b *testing.B) {
 
 func slowEvaluation(gamma fr.Element, x, y Residues, centre bool) *big.Int {
 	sum, g, p := new(big.Int), gamma.BigInt(new(big.Int)), fr.Modulus()
-	for i := toyShape.n - 1; i >= 0; i-- {
+	for i := legacyToy.n - 1; i >= 0; i-- {
 		sum.Mul(sum, g)
 		if i < len(x.Q0) {
 			sum.Add(sum, slowCRT(x.Q0[i], x.Q1[i], centre))

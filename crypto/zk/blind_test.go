@@ -26,8 +26,8 @@ func TestProofsDoNotConfirmAGuessedWitness(t *testing.T) {
 	}
 	for _, c := range []Circuit{Epoch, Answer4, KeyShare, KeySwitch} {
 		k, p := toyKeys(t, c), toyOf(t, c).prover
-		st, a := sampleOf(t, c, toyShape)
-		public, err := st.bind(toyShape, k.circuits[c].vkHash)
+		st, a := sampleOf(t, c, legacyToy)
+		public, err := st.bind(legacyToy, k.circuits[c].vkHash)
 		must.OK(t, err)
 		masks := max(1, len(a.masks))
 		var guess *groth16.Proof
@@ -116,8 +116,8 @@ func TestBlindFollowsThePaper(t *testing.T) {
 func TestCommitmentsAreMasked(t *testing.T) {
 	for _, c := range []Circuit{Epoch, Answer4, KeyShare, KeySwitch} {
 		p, seen := toyOf(t, c).prover, map[fr.Element]bool{}
-		st, a := sampleOf(t, c, toyShape)
-		public, err := st.bind(toyShape, toyOf(t, c).keys.vkHash)
+		st, a := sampleOf(t, c, legacyToy)
+		public, err := st.bind(legacyToy, toyOf(t, c).keys.vkHash)
 		must.OK(t, err)
 		for range 2 {
 			inputs, d0, err := p.assign(public, a)

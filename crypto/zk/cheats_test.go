@@ -71,8 +71,8 @@ func (b *bent) weights(gamma fr.Element, x *fr.Element) solver.Option {
 	})
 }
 
-// number reads back an assigned input; false if it is not a small number.
-func number(v frontend.Variable) (uint64, bool) {
+// smallValue reads back an assigned input; false if it is not a small number.
+func smallValue(v frontend.Variable) (uint64, bool) {
 	var e fr.Element
 	if _, err := e.SetInterface(v); err != nil {
 		return 0, false
@@ -96,7 +96,7 @@ func count(mult []frontend.Variable, lists ...[]frontend.Variable) {
 	var values []uint64
 	for _, l := range lists {
 		for _, v := range l {
-			if n, ok := number(v); ok {
+			if n, ok := smallValue(v); ok {
 				values = append(values, n)
 			}
 		}
@@ -124,13 +124,13 @@ func answerCheat(before func(w *AnswerWitness), after func(st *AnswerStatement, 
 
 func cheatOn(sel uint64, before func(w *AnswerWitness), after func(st *AnswerStatement, c *legacyAnswerCircuit)) func(t testing.TB) forgery {
 	return func(t testing.TB) forgery {
-		s := newSampler(toyShape, 21)
+		s := newSampler(legacyToy, 21)
 		st, w := s.someAnswer(t, 2, sel)
 		if before != nil {
 			before(&w)
 		}
 		reencrypt(t, s, &st, w)
-		c := newLegacyAnswerCircuit(toyShape, 4)
+		c := newLegacyAnswerCircuit(legacyToy, 4)
 		must.OK(t, c.assign(st.Sel, w, st.legacyRemainders(w.U, w.M)))
 		if after != nil {
 			after(&st, c)
@@ -153,7 +153,7 @@ func (c *legacyAnswerCircuit) recount() {
 // topsOf are the values of tops, as bytes.
 func topsOf(p legacyPatient) (out []frontend.Variable) {
 	for at, times := range map[int]uint64{2: 64, 5: 64, 9: 128} {
-		if n, ok := number(p.Rhy[at]); ok {
+		if n, ok := smallValue(p.Rhy[at]); ok {
 			out = append(out, n*times)
 		}
 	}
@@ -164,13 +164,13 @@ func topsOf(p legacyPatient) (out []frontend.Variable) {
 func limbAt(j int) int { return firstValueAt + valueLimbs*j }
 
 func bentAnswer(t testing.TB) forgery {
-	s := newSampler(toyShape, 22)
+	s := newSampler(legacyToy, 22)
 	st, w := s.someAnswer(t, 2, 0xffff)
 	w.U[0] = 2
 	reencrypt(t, s, &st, w)
 	r := st.legacyRemainders(w.U, w.M)
 	w.U[0] = 1 // the value that is packed
-	c := newLegacyAnswerCircuit(toyShape, 4)
+	c := newLegacyAnswerCircuit(legacyToy, 4)
 	must.OK(t, c.assign(st.Sel, w, r))
 	return forgery{st, c.attempt(), &bent{ternaryDigits, fr.One()}}
 }
@@ -178,7 +178,7 @@ func bentAnswer(t testing.TB) forgery {
 // lessQuotient makes W of patient 0 one too large.
 func lessQuotient(c *legacyAnswerCircuit) (n int64) {
 	shiftInt(&c.P[0].Div[0].Quo[0], -1)
-	v, _ := number(c.P[0].Cnt[0])
+	v, _ := smallValue(c.P[0].Cnt[0])
 	return int64(v)
 }
 
@@ -230,7 +230,7 @@ func moreAt(i int) func(*AnswerStatement, *legacyAnswerCircuit) {
 
 func keyShareCheat(before func(w *KeyShareWitness), after func(st *KeyShareStatement, c *keyShareCircuit)) func(t testing.TB) forgery {
 	return func(t testing.TB) forgery {
-		st, w := newSampler(toyShape, 23).keyShare()
+		st, w := newSampler(legacyToy, 23).keyShare()
 		if before != nil {
 			before(&w)
 		}
@@ -241,7 +241,7 @@ func keyShareCheat(before func(w *KeyShareWitness), after func(st *KeyShareState
 			f.bend = &bent{ternaryDigits, *new(fr.Element).SetInt64(int64(w.S[0]) - 1)}
 			w.S[0] = 1
 		}
-		c := newKeyShareCircuit(toyShape)
+		c := newKeyShareCircuit(legacyToy)
 		c.assign(w.S, left, k)
 		if after != nil {
 			after(&st, c)

@@ -13,6 +13,8 @@ type definition struct {
 	// rounds is the number of commitments: with 1, x only (gnark's own mask
 	// hides D0); with 2, gamma, then x (our masks Mask0 and Mask1 hide them).
 	rounds int
+	// divisionsInG1 applies [moveDivisionsToG1]. It pays where many divisions have distinct results.
+	divisionsInG1 bool
 	// empty returns the circuit with every slice allocated and nothing assigned.
 	// With two rounds Mask0 and Mask1 are declared last.
 	empty func(sh shape) frontend.Circuit
@@ -34,7 +36,20 @@ type attempt struct {
 
 // definitions lists the circuits of the shape's proof system, in the order of [Circuits].
 func (sh shape) definitions() []definition {
-	return legacyDefinitions()
+	if sh.isLegacy() {
+		return legacyDefinitions()
+	}
+	return []definition{
+		{name: Epoch, rounds: 1, sample: epochSample,
+			empty: func(sh shape) frontend.Circuit { return newEpochCircuit(sh) }},
+		{name: Answer4, rounds: 2, divisionsInG1: true, sample: answerSample(4),
+			empty: func(sh shape) frontend.Circuit { return newAnswerCircuit(sh, 4) }},
+		{name: Answer16, rounds: 2, divisionsInG1: true, sample: answerSample(MaxPatients),
+			empty: func(sh shape) frontend.Circuit { return newAnswerCircuit(sh, MaxPatients) }},
+		keyShareDefinition(),
+		{name: KeySwitch, rounds: 2, divisionsInG1: true, sample: keySwitchSample,
+			empty: func(sh shape) frontend.Circuit { return newKeySwitchCircuit(sh) }},
+	}
 }
 
 func (sh shape) definitionOf(c Circuit) (definition, error) {

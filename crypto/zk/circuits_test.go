@@ -60,7 +60,7 @@ func TestCircuitsArePinned(t *testing.T) {
 // A release of gnark that compiles the same constraints must not invalidate the keys.
 func TestHashesIgnoreTheVersionOfGnark(t *testing.T) {
 	hash := func() string {
-		c, err := compile(keyShareDefinition(), toyShape)
+		c, err := compile(keyShareDefinition(), legacyToy)
 		must.OK(t, err)
 		h, err := c.hash()
 		must.OK(t, err)

@@ -12,7 +12,7 @@ import (
 // it has seen the challenge. Peeling: a (constraint, side) in which one committed wire is left
 // shows that this one is independent of the rest; take it out and go on.
 func TestCommittedWiresAreIndependent(t *testing.T) {
-	for _, sh := range []shape{toyShape, fullShape} {
+	for _, sh := range []shape{legacyToy, fullShape} {
 		for _, name := range Circuits() {
 			c := compiledOf(t, name, sh)
 			for round, list := range c.lists {

@@ -40,7 +40,7 @@ func (k *Keys) ProveEpoch(ctx context.Context, st EpochStatement, w EpochWitness
 	if err != nil {
 		return nil, fmt.Errorf("prove epoch: %w", err)
 	}
-	if w.Input.Rhythm != k.shape.countsRhythm() {
+	if w.Input.Rhythm != k.shape.countsRhythm() || w.Input.All == k.shape.isLegacy() {
 		return nil, fmt.Errorf("prove epoch %d: keys are of %s: %w", st.Epoch, k.shape.system(), ErrWitness)
 	}
 	if w.Old.Epoch != st.EpochOld || end.Epoch != st.Epoch || w.Old.Commit() != st.ComOld || end.Commit() != st.ComNew {
@@ -54,14 +54,20 @@ func (k *Keys) ProveEpoch(ctx context.Context, st EpochStatement, w EpochWitness
 
 // epochAttempt assigns the witness, whose input has passed Apply.
 func epochAttempt(sh shape, w EpochWitness) *attempt {
-	return legacyEpochAttempt(sh, w)
+	if sh.isLegacy() {
+		return legacyEpochAttempt(sh, w)
+	}
+	e := newEpochCircuit(sh)
+	e.assign(w.Old, w.Input)
+	e.complete(assigner{})
+	return &attempt{assigned: e}
 }
 
 // epochSample returns a true statement about three beats, with its witness.
 func epochSample(sh shape) (Statement, *attempt, error) {
 	const epoch = 5984434
 	w := EpochWitness{Input: EpochInput{
-		Epoch: epoch, Observed: 3, Rejected: 1, Delta: -1, Rhythm: sh.countsRhythm(),
+		Epoch: epoch, Observed: 3, Rejected: 1, Delta: -1, Rhythm: sh.countsRhythm(), All: !sh.isLegacy(),
 		Beats: []Beat{{RR: 800, Gap: epoch * epochMillis}, {RR: 870}, {RR: 640, Gap: 9}},
 	}}
 	binary.BigEndian.PutUint64(w.Input.Rho[:], epoch)

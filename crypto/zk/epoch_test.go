@@ -44,7 +44,7 @@ func totalsOf(s State) stat.Totals {
 // the new state.
 func wantEpoch(t *testing.T, sh shape, old State, e EpochInput) State {
 	t.Helper()
-	e.Rhythm = sh.countsRhythm()
+	e.Rhythm, e.All = sh.countsRhythm(), !sh.isLegacy()
 	end := applied(t, old, e)
 	want := totalsOf(old)
 	want.Add(epochTotals(old, e))
@@ -112,7 +112,7 @@ func TestRandomEpochsAgreeWithStat(t *testing.T) {
 		epoch := uint32(r.IntN(1 << 23))
 		for range 4 {
 			epoch += 1 + uint32(r.IntN(3))*uint32(r.IntN(1000))
-			s = wantEpoch(t, toyShape, s, randomEpoch(r, s, epoch, toyShape.beats))
+			s = wantEpoch(t, legacyToy, s, randomEpoch(r, s, epoch, legacyToy.beats))
 		}
 	}
 }
@@ -120,7 +120,7 @@ func TestRandomEpochsAgreeWithStat(t *testing.T) {
 func repeat(n int, b Beat) []Beat { return slices.Repeat([]Beat{b}, n) }
 
 func TestEpochsAtTheEdges(t *testing.T) {
-	before := wantEpoch(t, toyShape, State{}, knownEpoch()) // ends at 1795330209582 with RR 639
+	before := wantEpoch(t, legacyToy, State{}, knownEpoch()) // ends at 1795330209582 with RR 639
 	next := uint32(someEpoch + 1)
 	atEnd := func(e EpochInput) EpochInput { // last beat at End-1, by a gap before it
 		room := uint64(epochMillis - 1)
@@ -136,23 +136,23 @@ func TestEpochsAtTheEdges(t *testing.T) {
 		old  State
 		in   EpochInput
 	}{
-		{"no beat", toyShape, before, EpochInput{Epoch: next, Observed: 300, Rejected: 2047}},
-		{"no beat, epochs skipped", toyShape, before, EpochInput{Epoch: maxEpoch}},
-		{"no beat from genesis", toyShape, State{}, EpochInput{Epoch: 1}},
-		{"one beat at the start", toyShape, before, fits(before, next, 0, Beat{RR: 200})},
-		{"first beat 8 ms early by rounding", toyShape, State{}, EpochInput{Epoch: 1, Beats: []Beat{{RR: 800, Gap: 300000 - 800 - 8}}}},
-		{"last beat at the last millisecond", toyShape, State{}, atEnd(fits(State{}, 1, 0, Beat{RR: 800}, Beat{RR: 3000}))},
-		{"neighbour of the last epoch's beat", toyShape, State{Epoch: 1, N: 1, LastTS: 599900, LastRR: 790}, EpochInput{Epoch: 2, Beats: []Beat{{RR: 800}}}},
-		{"gap of one millisecond breaks the pair", toyShape, State{}, fits(State{}, 1, 0, Beat{RR: 800}, Beat{RR: 900, Gap: 1})},
-		{"pair of 50 ms", toyShape, State{}, fits(State{}, 1, 0, Beat{RR: 900}, Beat{RR: 950})},
-		{"pair of 51 ms", toyShape, State{}, fits(State{}, 1, 0, Beat{RR: 900}, Beat{RR: 951})},
-		{"exactly a sixteenth", toyShape, State{}, fits(State{}, 1, 0, Beat{RR: 800}, Beat{RR: 750})},
-		{"above a sixteenth", toyShape, State{}, fits(State{}, 1, 0, Beat{RR: 800}, Beat{RR: 749})},
-		{"largest difference", toyShape, State{}, fits(State{}, 1, 0, Beat{RR: 200}, Beat{RR: 3000}, Beat{RR: 200})},
-		{"delta at both ends", toyShape, State{}, EpochInput{Epoch: 1, Delta: 1023, Beats: []Beat{{RR: 800, Gap: 300000}}}},
-		{"delta -1024", toyShape, State{}, EpochInput{Epoch: 1, Delta: -1024, Beats: []Beat{{RR: 800, Gap: 300000}}}},
-		{"first gap of years", toyShape, State{}, fits(State{}, maxEpoch, 0, Beat{RR: 800})},
-		{"full toy", toyShape, before, fits(before, next, 0, repeat(64, Beat{RR: 1000})...)},
+		{"no beat", legacyToy, before, EpochInput{Epoch: next, Observed: 300, Rejected: 2047}},
+		{"no beat, epochs skipped", legacyToy, before, EpochInput{Epoch: maxEpoch}},
+		{"no beat from genesis", legacyToy, State{}, EpochInput{Epoch: 1}},
+		{"one beat at the start", legacyToy, before, fits(before, next, 0, Beat{RR: 200})},
+		{"first beat 8 ms early by rounding", legacyToy, State{}, EpochInput{Epoch: 1, Beats: []Beat{{RR: 800, Gap: 300000 - 800 - 8}}}},
+		{"last beat at the last millisecond", legacyToy, State{}, atEnd(fits(State{}, 1, 0, Beat{RR: 800}, Beat{RR: 3000}))},
+		{"neighbour of the last epoch's beat", legacyToy, State{Epoch: 1, N: 1, LastTS: 599900, LastRR: 790}, EpochInput{Epoch: 2, Beats: []Beat{{RR: 800}}}},
+		{"gap of one millisecond breaks the pair", legacyToy, State{}, fits(State{}, 1, 0, Beat{RR: 800}, Beat{RR: 900, Gap: 1})},
+		{"pair of 50 ms", legacyToy, State{}, fits(State{}, 1, 0, Beat{RR: 900}, Beat{RR: 950})},
+		{"pair of 51 ms", legacyToy, State{}, fits(State{}, 1, 0, Beat{RR: 900}, Beat{RR: 951})},
+		{"exactly a sixteenth", legacyToy, State{}, fits(State{}, 1, 0, Beat{RR: 800}, Beat{RR: 750})},
+		{"above a sixteenth", legacyToy, State{}, fits(State{}, 1, 0, Beat{RR: 800}, Beat{RR: 749})},
+		{"largest difference", legacyToy, State{}, fits(State{}, 1, 0, Beat{RR: 200}, Beat{RR: 3000}, Beat{RR: 200})},
+		{"delta at both ends", legacyToy, State{}, EpochInput{Epoch: 1, Delta: 1023, Beats: []Beat{{RR: 800, Gap: 300000}}}},
+		{"delta -1024", legacyToy, State{}, EpochInput{Epoch: 1, Delta: -1024, Beats: []Beat{{RR: 800, Gap: 300000}}}},
+		{"first gap of years", legacyToy, State{}, fits(State{}, maxEpoch, 0, Beat{RR: 800})},
+		{"full toy", legacyToy, before, fits(before, next, 0, repeat(64, Beat{RR: 1000})...)},
 		{"1279 beats", fullShape, State{}, fits(State{}, 1, 0, repeat(1279, Beat{RR: 230})...)},
 		{"1280 beats, 250 a minute", fullShape, State{}, fits(State{}, 1, 0, repeat(1280, Beat{RR: 234})...)},
 	} {
@@ -169,7 +169,7 @@ func TestGapsAtEveryPosition(t *testing.T) {
 		}
 		in := fits(State{}, 1, 0, beats...)
 		in.Beats[i].Gap += maxGap/100 + 1
-		end := wantEpoch(t, toyShape, State{}, in)
+		end := wantEpoch(t, legacyToy, State{}, in)
 		want := uint64(10)
 		if i == 0 {
 			want = 11

@@ -85,20 +85,20 @@ func named1(list []cheat, name string) cheat {
 // largeQuotient makes an honest encryption whose r0 is 128: a key and a u that
 // no dealer and no sampler would draw.
 func largeQuotient(t testing.TB) forgery {
-	s := newSampler(toyShape, 25)
+	s := newSampler(legacyToy, 25)
 	st, w := s.someAnswer(t, 2, 0xffff)
 	a := s.uniform()
-	b, u := aligned(toyShape.n, 1)
+	b, u := aligned(legacyToy.n, 1)
 	w.U = u
 	var err error
-	st.PublicKey, err = newPublicKey(toyShape, a, b)
+	st.PublicKey, err = newPublicKey(legacyToy, a, b)
 	must.OK(t, err)
-	st.encrypt(a, b, w)
+	st.encrypt(s.sh, a, b, w)
 	r := st.legacyRemainders(w.U, w.M)
 	if r.e0[0].r != rangeR/2 {
 		t.Fatalf("quotient = %d, want %d", r.e0[0].r, rangeR/2)
 	}
-	c := newLegacyAnswerCircuit(toyShape, 4)
+	c := newLegacyAnswerCircuit(legacyToy, 4)
 	must.OK(t, c.assign(st.Sel, w, r))
 	c.recount()
 	return forgery{st: st, a: c.attempt()}
@@ -106,14 +106,14 @@ func largeQuotient(t testing.TB) forgery {
 
 // smudgedBeyond has E0 = 2^72 as a limb of 512.
 func smudgedBeyond(t testing.TB) forgery {
-	return shareCheat(toyShape, func(_ *KeySwitchWitness, _, _ []int8, s []int128) { s[0] = int128{hi: 1 << 8} }, func(_ *KeySwitchStatement, c *legacyKeySwitchCircuit) {
+	return shareCheat(legacyToy, func(_ *KeySwitchWitness, _, _ []int8, s []int128) { s[0] = int128{hi: 1 << 8} }, func(_ *KeySwitchStatement, c *legacyKeySwitchCircuit) {
 		c.Top[0], c.L[smudgeLimbs-1] = 1, 1<<smudgeLimbBits
 		count(c.MR, c.RA, c.RB, c.RC, c.L)
 	})(t)
 }
 
 // sigmaBeyond has sigma_0 = 5 in the toy shape.
-var sigmaBeyond = shareCheat(toyShape, func(w *KeySwitchWitness, _, _ []int8, _ []int128) { w.Sigma[0] = maxKeys + 1 }, nil)
+var sigmaBeyond = shareCheat(legacyToy, func(w *KeySwitchWitness, _, _ []int8, _ []int128) { w.Sigma[0] = maxKeys + 1 }, nil)
 
 func chosenAttacks() []chosen {
 	no := func(forgery, fr.Element) {}
@@ -130,7 +130,7 @@ func chosenAttacks() []chosen {
 		{named1(answerCheats, "limb of 4096 and more"), func(f forgery, x fr.Element) {
 			c := f.a.assigned.(*legacyAnswerCircuit)
 			for _, v := range slices.Concat(c.VN, c.HN) {
-				if n, ok := number(v); ok && n > 15 {
+				if n, ok := smallValue(v); ok && n > 15 {
 					pole(&c.MN[0], n, x)
 				}
 			}
@@ -171,7 +171,7 @@ func TestChosenChallengesAreRefused(t *testing.T) {
 				if forged.bend != nil {
 					opts = append(opts, forged.bend.weights(ch.gamma, &ch.x))
 				}
-				in := inputs(t, f.p.compiled, toyShape, forged.st, forged.a, ch)
+				in := inputs(t, f.p.compiled, legacyToy, forged.st, forged.a, ch)
 				f.wantChosenRefused(forged.st, in, ch, opts...)
 			})
 		}
@@ -182,13 +182,13 @@ func TestChosenChallengesAreRefused(t *testing.T) {
 // statement: one field, one residue, one place.
 func TestProofsDoNotMove(t *testing.T) {
 	f := newForger(t, Answer4)
-	s := newSampler(toyShape, 31)
+	s := newSampler(legacyToy, 31)
 	st, w := s.someAnswer(t, 3, 0x3fff)
 	st.QueryID[0] = 1
 	p, err := f.keys.ProveAnswer(t.Context(), st, w)
 	must.OK(t, err)
 	must.OK(t, f.keys.Verify(st, p))
-	other, err := newPublicKey(toyShape, s.uniform(), s.uniform())
+	other, err := newPublicKey(legacyToy, s.uniform(), s.uniform())
 	must.OK(t, err)
 	for name, change := range map[string]func(st *AnswerStatement){
 		"query 1's answer for query 2": func(st *AnswerStatement) { st.QueryID[0] = 2 },
@@ -228,7 +228,7 @@ func (r Residues) clone() Residues { return Residues{slices.Clone(r.Q0), slices.
 
 func TestKeyProofsDoNotMove(t *testing.T) {
 	k := toyKeys(t, KeyShare, KeySwitch)
-	s := newSampler(toyShape, 32)
+	s := newSampler(legacyToy, 32)
 	st, w := s.keyShare()
 	p, err := k.ProveKeyShare(t.Context(), st, w)
 	must.OK(t, err)

@@ -61,7 +61,7 @@ func wantJudged(t *testing.T, st Statement, a *attempt, err error) {
 	if err != nil && !errors.Is(err, ErrStatement) && !errors.Is(err, ErrWitness) && !errors.Is(err, ErrTooLarge) && !errors.Is(err, ErrReencrypt) {
 		t.Errorf("prepare proof: unknown error %v", err)
 	}
-	public, bindErr := st.bind(toyShape, [32]byte{1})
+	public, bindErr := st.bind(legacyToy, [32]byte{1})
 	if bindErr != nil && !errors.Is(bindErr, ErrStatement) {
 		t.Errorf("bind: unknown error %v", bindErr)
 	}
@@ -77,7 +77,7 @@ func wantJudged(t *testing.T, st Statement, a *attempt, err error) {
 // FuzzStatements: nothing that a peer or a damaged store can say makes a
 // statement panic, prover's or verifier's side.
 func FuzzStatements(f *testing.F) {
-	s := newSampler(toyShape, 51)
+	s := newSampler(legacyToy, 51)
 	answer, wa := s.someAnswer(f, 3, 0xffff)
 	share, ws := s.keyShare()
 	sw, wsw := s.keySwitch(2)
@@ -100,7 +100,7 @@ func FuzzStatements(f *testing.F) {
 			for _, v := range []*[]int8{&w.U, &w.E0, &w.E1} {
 				d.spoilSmall(v)
 			}
-			a, err := answerAttempt(toyShape, st, w)
+			a, err := answerAttempt(legacyToy, st, w)
 			wantJudged(t, st, a, err)
 		case 1:
 			st, w := share, ws
@@ -108,7 +108,7 @@ func FuzzStatements(f *testing.F) {
 			d.spoil(&st.B)
 			d.spoilSmall(&w.S)
 			d.spoilSmall(&w.E)
-			a, err := keyShareAttempt(toyShape, st, w)
+			a, err := keyShareAttempt(legacyToy, st, w)
 			wantJudged(t, st, a, err)
 		case 2:
 			st, w := sw, wsw
@@ -117,7 +117,7 @@ func FuzzStatements(f *testing.F) {
 			}
 			d.spoilSmall(&w.Sigma)
 			d.spoilSmall(&w.V)
-			a, err := keySwitchAttempt(toyShape, st, w)
+			a, err := keySwitchAttempt(legacyToy, st, w)
 			wantJudged(t, st, a, err)
 		}
 	}

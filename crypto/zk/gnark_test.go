@@ -61,7 +61,7 @@ func syntheticEpoch(t testing.TB, sh shape, beats, spread int) (Statement, *atte
 	t.Helper()
 	const epoch = 5984434
 	r, mean := mathrand.New(mathrand.NewPCG(uint64(beats), uint64(spread))), min(850, 290_000/beats)
-	w := EpochWitness{Input: EpochInput{Epoch: epoch, Observed: MaxObserved, Rhythm: sh.countsRhythm()}}
+	w := EpochWitness{Input: EpochInput{Epoch: epoch, Observed: MaxObserved, Rhythm: sh.countsRhythm(), All: !sh.isLegacy()}}
 	for range beats {
 		w.Input.Beats = append(w.Input.Beats, Beat{RR: uint16(mean - spread + r.IntN(2*spread+1))})
 	}
@@ -99,10 +99,10 @@ func TestProverMatchesGnark(t *testing.T) {
 		t.Skip("proves every circuit with two provers")
 	}
 	for _, c := range []Circuit{Epoch, Answer4, KeyShare, KeySwitch} {
-		st, a := sampleOf(t, c, toyShape)
+		st, a := sampleOf(t, c, legacyToy)
 		wantSameProof(t, toyKeys(t, c), toyOf(t, c).prover, toyOf(t, c).pair.Proving, st, a)
 	}
-	st, a := syntheticEpoch(t, toyShape, toyShape.beats, 300)
+	st, a := syntheticEpoch(t, legacyToy, legacyToy.beats, 300)
 	wantSameProof(t, toyKeys(t, Epoch), toyOf(t, Epoch).prover, toyOf(t, Epoch).pair.Proving, st, a)
 }
 
@@ -138,8 +138,8 @@ func TestSolverMatchesGnark(t *testing.T) {
 	}
 	for _, c := range Circuits() {
 		comp := toyCompiled(t, c)
-		st, a := sampleOf(t, c, toyShape)
-		honest, refused := inputs(t, comp, toyShape, st, a, someChallenges), 0
+		st, a := sampleOf(t, c, legacyToy)
+		honest, refused := inputs(t, comp, legacyToy, st, a, someChallenges), 0
 		for round := range 10 {
 			in := slices.Clone(honest)
 			if round > 0 { // x as a query is a division by zero
@@ -170,8 +170,8 @@ func TestSetupMatchesGnark(t *testing.T) {
 	}
 	comp, theirs := toyCompiled(t, KeyShare), KeyPair{Proving: new(groth16.ProvingKey), Verifying: new(groth16.VerifyingKey)}
 	withRandomness(mathrand.NewChaCha8([32]byte{}), func() { must.OK(t, groth16.Setup(comp.r1cs, theirs.Proving, theirs.Verifying)) })
-	k, p := keysOf(t, KeyShare, toyShape, theirs)
-	st, a := sampleOf(t, KeyShare, toyShape)
+	k, p := keysOf(t, KeyShare, legacyToy, theirs)
+	st, a := sampleOf(t, KeyShare, legacyToy)
 	wantSameProof(t, k, p, theirs.Proving, st, a)
 
 	var ours KeyPair

@@ -41,7 +41,7 @@ func cheatShape(c Circuit) shape {
 	if c == KeySwitch {
 		return tailShape
 	}
-	return toyShape
+	return legacyToy
 }
 
 // TestEveryGroupStopsItsCheat: every cheat is refused, and passes as soon as the

@@ -7,9 +7,12 @@ import (
 	"statnet/test/must"
 )
 
-// toyShape has the structure of fullShape in a size that a unit test can prove:
-// 255 = 5·51 as 4095 = 5·819.
-var toyShape = shape{version: 2, n: 256, k: 256, beats: 64}
+// toyShape has the structure of the full size, in a size that a unit test can prove:
+// 255 = 17·15 as 4095 = 39·105.
+var toyShape = shape{version: 3, n: 256, k: 256, beats: 64, block: 15}
+
+// legacyToy is that size in System2.
+var legacyToy = toyShape.in(2)
 
 // toyCircuit is a circuit of toy size with its keys, also in the form of gnark.
 type toyCircuit struct {
@@ -32,7 +35,7 @@ func toyOf(t testing.TB, c Circuit) *toyCircuit {
 		secret, err := newTrapdoor(toyCompiled(t, c))
 		must.OK(t, err)
 		pair := pairFrom(t, toyCompiled(t, c), secret)
-		k, prover := keysOf(t, c, toyShape, pair)
+		k, prover := keysOf(t, c, legacyToy, pair)
 		toy.circuits[c] = &toyCircuit{k.circuits[c], prover, pair}
 	}
 	return toy.circuits[c]
@@ -49,7 +52,7 @@ func pairFrom(t testing.TB, c *compiled, secret *trapdoor) KeyPair {
 // toyKeys returns keys of toy size for some circuits.
 func toyKeys(t testing.TB, circuits ...Circuit) *Keys {
 	t.Helper()
-	k := &Keys{shape: toyShape, circuits: map[Circuit]*circuitKeys{}, insecure: true}
+	k := &Keys{shape: legacyToy, circuits: map[Circuit]*circuitKeys{}, insecure: true}
 	for _, c := range circuits {
 		k.circuits[c] = toyOf(t, c).keys
 	}
@@ -88,7 +91,7 @@ func compiledOf(t testing.TB, c Circuit, sh shape) *compiled {
 	return comp
 }
 
-func toyCompiled(t testing.TB, c Circuit) *compiled { return compiledOf(t, c, toyShape) }
+func toyCompiled(t testing.TB, c Circuit) *compiled { return compiledOf(t, c, legacyToy) }
 
 func defined(t testing.TB, c Circuit, sh shape) definition {
 	t.Helper()

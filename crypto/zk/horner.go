@@ -36,7 +36,7 @@ func commit(api frontend.API, list ...frontend.Variable) (frontend.Variable, err
 }
 
 // join returns sum v_i·2^(bits·i): the number whose digits are v, low first.
-func join(api frontend.API, bits int, v ...frontend.Variable) frontend.Variable {
+func join(api arithmetic, bits int, v ...frontend.Variable) frontend.Variable {
 	terms := make([]frontend.Variable, len(v))
 	for i, x := range v {
 		terms[i] = api.Mul(x, pow2(bits*i))

@@ -66,3 +66,6 @@ func (x int128) mod(q uint64) uint64 {
 	}
 	return r
 }
+
+// shiftRight returns ⌊x/2^n⌋ for 0 < n < 64.
+func (x int128) shiftRight(n int) int128 { return int128{x.hi >> n, x.lo>>n | uint64(x.hi)<<(64-n)} }

@@ -128,7 +128,7 @@ func TestKeysWithoutLagrangePointsLoadUnlessRequired(t *testing.T) {
 		t.Errorf("released builds would reject the manifest %s", text)
 	}
 	prove := []Circuit{KeyShare}
-	_, err := load(dir, testKeys, toyShape, pins, Options{Prove: prove, DeferTestKeys: true, RequireLagrange: true})
+	_, err := load(dir, testKeys, legacyToy, pins, Options{Prove: prove, DeferTestKeys: true, RequireLagrange: true})
 	must.OK(t, err)
 	hash := asCeremony(t, dir)
 	checked := t.TempDir()
@@ -140,7 +140,7 @@ func TestKeysWithoutLagrangePointsLoadUnlessRequired(t *testing.T) {
 		{Options{RequireLagrange: true}, nil},
 		{Options{Prove: prove, CheckedDir: checked, RequireLagrange: true}, ErrKeys},
 	} {
-		if _, err := load(dir, hash, toyShape, pins, tt.opt); !errors.Is(err, tt.want) {
+		if _, err := load(dir, hash, legacyToy, pins, tt.opt); !errors.Is(err, tt.want) {
 			t.Errorf("load with %+v = %v, want %v", tt.opt, err, tt.want)
 		}
 	}
@@ -150,14 +150,14 @@ func TestLoadRemembersOnlyKeysThatPassed(t *testing.T) {
 	opt := Options{Prove: []Circuit{KeyShare}, RequireLagrange: true, CheckedDir: filepath.Join(t.TempDir(), "checked")}
 	dir, _, pins := toyDir(t, nil)
 	hash := asCeremony(t, dir)
-	_, err := load(dir, hash, toyShape, pins, opt)
+	_, err := load(dir, hash, legacyToy, pins, opt)
 	must.OK(t, err)
 
 	// Only the checks read the Lagrange points, so their absence shows whether the checks run.
 	must.OK(t, os.Remove(filepath.Join(dir, "keyshare.lagrange")))
-	_, err = load(dir, hash, toyShape, pins, opt)
+	_, err = load(dir, hash, legacyToy, pins, opt)
 	must.OK(t, err)
-	if _, err := load(dir, hash, toyShape, pins, Options{Prove: opt.Prove}); !errors.Is(err, os.ErrNotExist) {
+	if _, err := load(dir, hash, legacyToy, pins, Options{Prove: opt.Prove}); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("load without a record = %v, want %v", err, os.ErrNotExist)
 	}
 
@@ -168,7 +168,7 @@ func TestLoadRemembersOnlyKeysThatPassed(t *testing.T) {
 	})
 	hash = asCeremony(t, other)
 	for range 2 {
-		if _, err := load(other, hash, toyShape, pins, opt); !errors.Is(err, ErrKeys) {
+		if _, err := load(other, hash, legacyToy, pins, opt); !errors.Is(err, ErrKeys) {
 			t.Errorf("load of a changed key = %v, want %v", err, ErrKeys)
 		}
 	}
@@ -176,7 +176,7 @@ func TestLoadRemembersOnlyKeysThatPassed(t *testing.T) {
 
 func TestLoadNeedsNoWritableRecord(t *testing.T) {
 	dir, hash, pins := toyDir(t, nil)
-	_, err := load(dir, hash, toyShape, pins, Options{Prove: []Circuit{KeyShare}, CheckedDir: filepath.Join(dir, manifestName, "checked")})
+	_, err := load(dir, hash, legacyToy, pins, Options{Prove: []Circuit{KeyShare}, CheckedDir: filepath.Join(dir, manifestName, "checked")})
 	must.OK(t, err)
 }
 
@@ -191,7 +191,7 @@ func TestFilesListsWhatLoadReads(t *testing.T) {
 		must.OK(t, err)
 		testkit.Write(t, filepath.Join(fetched, f.Name), b)
 	}
-	_, err = load(fetched, hash, toyShape, pins, Options{Prove: []Circuit{KeyShare}})
+	_, err = load(fetched, hash, legacyToy, pins, Options{Prove: []Circuit{KeyShare}})
 	must.OK(t, err)
 }
 

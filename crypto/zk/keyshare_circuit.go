@@ -6,10 +6,6 @@ import (
 	"github.com/consensys/gnark/frontend"
 )
 
-// group names a set of related constraints, so that a test can build a circuit
-// without them and show that the attack they prevent then succeeds.
-type group string
-
 // keyShareCircuit shows b = e - a·s mod Q with s ternary and |e| <= maxError:
 //
 //	BG = -AG·s(gamma) + sum (e_i - Q·r_i)·gamma^i + K(gamma)·(gamma^n + 1)
@@ -65,7 +61,7 @@ func (c *keyShareCircuit) Define(api frontend.API) error {
 	square(api, c.Mask0, c.Mask1)
 	off := func(g group) bool { return c.without == g }
 
-	t := newTernary(api, gamma, len(c.S))
+	t := newTernaryPart(api, gamma, len(c.S))
 	s := t.evaluate(api, x, c.S, mu, c.SLast, off)
 	if !off(groupError) {
 		lookup(api, x, upTo(len(c.ME)), c.ME, c.E)
@@ -95,7 +91,7 @@ type ternaryPart struct {
 	z       frontend.Variable   // gamma^n + 1
 }
 
-func newTernary(api frontend.API, gamma frontend.Variable, groups int) ternaryPart {
+func newTernaryPart(api frontend.API, gamma frontend.Variable, groups int) ternaryPart {
 	low := chain(api, gamma, ternaryDigits.group+1)
 	strides := chain(api, low[ternaryDigits.group], groups+1)
 	last := strides[groups]

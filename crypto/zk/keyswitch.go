@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+
+	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 )
 
 // ProveKeySwitch returns a proof of st. It derives the errors and the smudging
@@ -25,7 +27,17 @@ func (st KeySwitchStatement) bind(sh shape, vk [32]byte) (publicInputs, error) {
 	b := st.B.hash()
 	digest := statementDigest("statnet/v1/zk/keyswitch", vk[:], []byte(st.Origin), st.Octx[:],
 		binary.BigEndian.AppendUint16(nil, st.Server), b[:], st.Share[:])
-	return st.legacyInputs(sh, digest), nil
+	if sh.isLegacy() {
+		return st.legacyInputs(sh, digest), nil
+	}
+	return func(gamma *fr.Element) []fr.Element {
+		in := make([]fr.Element, 1+sh.numEvaluations(2))
+		in[0] = digest
+		if gamma != nil {
+			copy(in[1:], st.runs(sh).at(sh, *gamma))
+		}
+		return in
+	}, nil
 }
 
 func (st KeySwitchStatement) check(sh shape) error {
@@ -46,7 +58,23 @@ func keySwitchAttempt(sh shape, st KeySwitchStatement, w KeySwitchWitness) (*att
 	if len(w.Sigma) != sh.n || len(w.V) != sh.n || !sigmaDigits.fits(w.Sigma) || !ternaryDigits.fits(w.V) {
 		return nil, fmt.Errorf("sub-keys or mask have the wrong length or range: %w", ErrWitness)
 	}
-	return legacyKeySwitchAttempt(sh, st, w)
+	if sh.isLegacy() {
+		return legacyKeySwitchAttempt(sh, st, w)
+	}
+	r := st.remainders(w)
+	if !errorsFit(r.b, maxErrors) {
+		return nil, fmt.Errorf("public parts are not those of the sub-keys: %w", ErrWitness)
+	}
+	if !errorsFit(r.h1, maxError) || !smudgingFits(r.h0) {
+		return nil, fmt.Errorf("share is not that of sub-keys and mask: %w", ErrWitness)
+	}
+	// The quotients of h0 always fit. Those of h1 fail once in 10^13 shares, whatever sigma is.
+	if !quotientsFit(r.h1, rangeR) || !quotientsFit(r.b[:sh.k], rangeRS) {
+		return nil, fmt.Errorf("share: %w", ErrReencrypt)
+	}
+	s := newKeySwitchCircuit(sh)
+	s.assign(sh, st, w, r)
+	return s.complete(), nil
 }
 
 // smudgingFits reports whether every E0 lies in [-2^72, 2^72).

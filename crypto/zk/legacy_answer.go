@@ -182,7 +182,7 @@ func (c *legacyAnswerCircuit) lookups(api frontend.API, x frontend.Variable, per
 // openings ties every state to its commitment (A1).
 func (c *legacyAnswerCircuit) openings(api frontend.API) error {
 	for i, st := range c.St {
-		com, err := commitGadget(api, st)
+		com, err := commitGadget(api, st, 0)
 		if err != nil {
 			return err
 		}
@@ -295,7 +295,7 @@ func (c *legacyAnswerCircuit) message(api frontend.API, i int, first, patients f
 
 // identity ties keys, ciphertext and message together (A7).
 func (c *legacyAnswerCircuit) identity(api frontend.API, gamma, x frontend.Variable, mu []frontend.Variable, m func(i int) frontend.Variable) {
-	t := newTernary(api, gamma, len(c.U))
+	t := newTernaryPart(api, gamma, len(c.U))
 	u := t.evaluate(api, x, c.U, mu, c.ULast, c.off)
 	shift := new(big.Int).Mul(offset(maxError, rangeR/2), new(big.Int).Add(foldT, big.NewInt(1)))
 	w := make([]frontend.Variable, len(c.E))

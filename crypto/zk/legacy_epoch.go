@@ -114,7 +114,7 @@ func (c *legacyEpochCircuit) wires(api frontend.API) *legacyEpochWires {
 // openOld is E1: ComOld opens to the old state.
 func (c *legacyEpochCircuit) openOld(api frontend.API, w *legacyEpochWires) error {
 	link := legacyLinkElement(api, c.EpochOld, w.lastTS, w.lastRR, c.Rho[:])
-	com, err := commitGadget(api, append(append([]frontend.Variable{}, c.Old[:]...), link))
+	com, err := commitGadget(api, append(append([]frontend.Variable{}, c.Old[:]...), link), 0)
 	if err != nil {
 		return err
 	}
@@ -195,7 +195,7 @@ func (c *legacyEpochCircuit) openNew(api frontend.API, w *legacyEpochWires, newT
 
 	elements := c.sums(api, w)
 	elements = append(elements, legacyLinkElement(api, c.Epoch, newTS, sumOf(api, last), c.RhoNew[:]))
-	com, err := commitGadget(api, elements)
+	com, err := commitGadget(api, elements, 0)
 	if err != nil {
 		return err
 	}

@@ -74,14 +74,6 @@ const ( // after the pairs
 	assertBytes       = iota + numComparisons - 1
 )
 
-func elementOf(t *testing.T, v frontend.Variable) fr.Element {
-	t.Helper()
-	var e fr.Element
-	_, err := e.SetInterface(v)
-	must.OK(t, err)
-	return e
-}
-
 // epochForger derives all dependent values from arbitrary inputs as the circuit does, which is the
 // best that a forger can do.
 type epochForger struct {
@@ -95,14 +87,14 @@ type epochForger struct {
 func newEpochForger(t *testing.T, lead uint64, e EpochInput) epochForger {
 	in := fits(State{}, 1, lead, slices.Clone(e.Beats)...)
 	in.Observed, in.Rejected = e.Observed, e.Rejected
-	c := newLegacyEpochCircuit(toyShape)
+	c := newLegacyEpochCircuit(legacyToy)
 	c.assign(State{}, in)
 	return epochForger{T: t, c: c}
 }
 
 func (f epochForger) join(b []frontend.Variable) (sum fr.Element) {
 	for i := range b {
-		e := elementOf(f.T, b[i])
+		e := elementOf(b[i])
 		e.Mul(&e, &powersOfTwo[8*i])
 		sum.Add(&sum, &e)
 	}
@@ -111,7 +103,7 @@ func (f epochForger) join(b []frontend.Variable) (sum fr.Element) {
 
 // small returns v if it is below limit.
 func (f epochForger) small(v frontend.Variable, limit uint64) (uint64, bool) {
-	n, ok := number(v)
+	n, ok := smallValue(v)
 	return n, ok && n < limit
 }
 
@@ -119,7 +111,7 @@ func (f epochForger) gap(i int) fr.Element { return f.join(f.c.gap(i)) }
 
 // exists returns v_i.
 func (f epochForger) exists(i int) bool {
-	e := elementOf(f.T, f.c.RR[i])
+	e := elementOf(f.c.RR[i])
 	return !e.IsZero()
 }
 
@@ -146,7 +138,7 @@ func (f epochForger) countBytes() {
 	list := append(f.c.bytes(), f.c.QH...)
 	list = append(list, f.qLow()...)
 	for _, high := range []frontend.Variable{f.c.REJ[1], f.c.Dl[1]} {
-		e, times := elementOf(f.T, high), fr.NewElement(32)
+		e, times := elementOf(high), fr.NewElement(32)
 		list = append(list, *e.Mul(&e, &times))
 	}
 	for _, v := range append(list, f.rhythmBytes()...) {
@@ -162,7 +154,7 @@ func (f epochForger) sides() [numComparisons][2]fr.Element {
 	var n, m, irregular fr.Element
 	one, lrr := fr.One(), f.join(f.c.LRR[:])
 	for i := range f.c.RR {
-		gap, y := f.gap(i), elementOf(f.T, f.c.Y[i])
+		gap, y := f.gap(i), elementOf(f.c.Y[i])
 		if f.exists(i) {
 			n.Add(&n, &one)
 			if gap.IsZero() && (i > 0 || !lrr.IsZero()) {
@@ -195,7 +187,7 @@ func (f epochForger) rhythm() {
 // rhythmBytes are looked up for E10, in the order of the circuit.
 func (f epochForger) rhythmBytes() (out []frontend.Variable) {
 	for i, s := range f.sides() {
-		bit, high := elementOf(f.T, f.c.Rhythm[i]), elementOf(f.T, f.c.Rhythm[numComparisons+i])
+		bit, high := elementOf(f.c.Rhythm[i]), elementOf(f.c.Rhythm[numComparisons+i])
 		one, shift := fr.One(), fr.NewElement(256)
 		var d, q fr.Element
 		d.Sub(&s[0], &s[1])
@@ -207,7 +199,7 @@ func (f epochForger) rhythmBytes() (out []frontend.Variable) {
 			out = append(out, high, low)
 		}
 	}
-	pauses := elementOf(f.T, f.c.Rhythm[rhythmPauses])
+	pauses := elementOf(f.c.Rhythm[rhythmPauses])
 	twice := *new(fr.Element).Double(&pauses)
 	return append(out, pauses, twice, f.c.Rhythm[rhythmSlack], f.c.Rhythm[rhythmSlack+1])
 }
@@ -215,7 +207,7 @@ func (f epochForger) rhythmBytes() (out []frontend.Variable) {
 func (f epochForger) qLow() (out []frontend.Variable) {
 	prev := f.join(f.c.LRR[:])
 	for i := range f.c.RR {
-		a, y, qh := elementOf(f.T, f.c.A[i]), elementOf(f.T, f.c.Y[i]), elementOf(f.T, f.c.QH[i])
+		a, y, qh := elementOf(f.c.A[i]), elementOf(f.c.Y[i]), elementOf(f.c.QH[i])
 		sixteen, two, shift := fr.NewElement(irregularFactor), fr.NewElement(2), fr.NewElement(256)
 		var tt, q fr.Element
 		tt.Sub(&prev, a.Mul(&a, &sixteen))
@@ -225,7 +217,7 @@ func (f epochForger) qLow() (out []frontend.Variable) {
 		q.Sub(&q, &y)
 		q.Sub(&q, qh.Mul(&qh, &shift))
 		out = append(out, q)
-		prev = elementOf(f.T, f.c.RR[i])
+		prev = elementOf(f.c.RR[i])
 	}
 	return out
 }
@@ -234,7 +226,7 @@ func (f epochForger) qLow() (out []frontend.Variable) {
 func (f epochForger) newTS() fr.Element {
 	ts, delta, offset := f.join(f.c.TS[:]), f.join(f.c.Dl[:]), fr.NewElement(maxDelta)
 	for i := range f.c.RR {
-		rr, gap := elementOf(f.T, f.c.RR[i]), f.gap(i)
+		rr, gap := elementOf(f.c.RR[i]), f.gap(i)
 		ts.Add(&ts, &rr)
 		ts.Add(&ts, &gap)
 	}
@@ -251,7 +243,7 @@ func (f epochForger) room() {
 	}
 	start := fr.NewElement(epochMillis)
 	first, slack, length := f.join(f.c.TS[:]), fr.NewElement(startSlack), fr.NewElement(epochMillis-1)
-	rr, gap := elementOf(f.T, f.c.RR[0]), f.gap(0)
+	rr, gap := elementOf(f.c.RR[0]), f.gap(0)
 	first.Add(&first, &rr)
 	first.Add(&first, &gap)
 	first.Add(&first, &slack)
@@ -274,10 +266,10 @@ func (f epochForger) elements() (w [stateElements]fr.Element) {
 		return *n.Mul(&n, &b)
 	}
 	for e := range f.c.Old {
-		add(e, 0, elementOf(f.T, f.c.Old[e]))
+		add(e, 0, elementOf(f.c.Old[e]))
 	}
 	for i, m := range f.c.MV[1:] {
-		n, rr := elementOf(f.T, m), uint64(MinRR+i)
+		n, rr := elementOf(m), uint64(MinRR+i)
 		h, bin := rateOf(rr), int(binOf(rr))
 		add(bin/binsInElement, binSlot*(bin%binsInElement), n)
 		add(8, 0, n)
@@ -287,7 +279,7 @@ func (f epochForger) elements() (w [stateElements]fr.Element) {
 		add(9, h2At, times(n, h*h))
 	}
 	for a, m := range f.c.MS {
-		n := elementOf(f.T, m)
+		n := elementOf(m)
 		add(9, d2At, times(n, uint64(a*a)))
 		if a > pairLimit {
 			add(8, 2*countSlot, n)
@@ -299,11 +291,11 @@ func (f epochForger) elements() (w [stateElements]fr.Element) {
 		last = lrr
 	}
 	for i := range f.c.RR {
-		rr, gap := elementOf(f.T, f.c.RR[i]), f.gap(i)
+		rr, gap := elementOf(f.c.RR[i]), f.gap(i)
 		if f.exists(i) && gap.IsZero() && (i > 0 || !lrr.IsZero()) {
 			add(8, countSlot, fr.One())
 		}
-		add(8, 3*countSlot, elementOf(f.T, f.c.Y[i]))
+		add(8, 3*countSlot, elementOf(f.c.Y[i]))
 		if i+1 == len(f.c.RR) || !f.exists(i+1) {
 			last.Add(&last, &rr)
 		}
@@ -312,7 +304,7 @@ func (f epochForger) elements() (w [stateElements]fr.Element) {
 	add(8, 5*countSlot, f.join(f.c.REJ[:]))
 	analysable, irregular := fr.One(), fr.One()
 	for i, v := range f.c.Rhythm[:numComparisons] {
-		bit := elementOf(f.T, v)
+		bit := elementOf(v)
 		if i < 2 {
 			analysable.Mul(&analysable, &bit)
 		}
@@ -320,7 +312,7 @@ func (f epochForger) elements() (w [stateElements]fr.Element) {
 	}
 	add(8, analysableAt, analysable)
 	add(8, irregularAt, irregular)
-	add(8, pausesAt, elementOf(f.T, f.c.Rhythm[rhythmPauses]))
+	add(8, pausesAt, elementOf(f.c.Rhythm[rhythmPauses]))
 	add(10, epochAt, fr.One())
 	add(10, lastTSAt, f.newTS())
 	add(10, lastRRAt, last)
@@ -339,7 +331,7 @@ func (f epochForger) inputs(comp *compiled) fr.Vector {
 	var old State
 	elements := old.elements()
 	for e := range f.c.Old {
-		elements[e] = elementOf(f.T, f.c.Old[e])
+		elements[e] = elementOf(f.c.Old[e])
 	}
 	for _, part := range []struct {
 		at int
@@ -348,7 +340,7 @@ func (f epochForger) inputs(comp *compiled) fr.Vector {
 		part.v.Mul(&part.v, &powersOfTwo[part.at])
 		elements[10].Add(&elements[10], &part.v)
 	}
-	public := []fr.Element{fr.NewElement(77), commitElements(elements), commitElements(f.elements()), {}, fr.One()}
+	public := []fr.Element{fr.NewElement(77), commitElements(elements, fr.Element{}), commitElements(f.elements(), fr.Element{}), {}, fr.One()}
 	in, err := comp.witness(f.c, public)
 	if err != nil {
 		f.Fatal(err)
@@ -451,7 +443,7 @@ func TestEveryRuleOfTheEpochStopsACheat(t *testing.T) {
 			if _, err := solve(t, whole, v, someChallenges); err == nil {
 				t.Error("the circuit accepts the cheat")
 			}
-			weak := weakEpoch(t, toyShape, func(k int) bool { return tt.drop(toyShape, k) })
+			weak := weakEpoch(t, legacyToy, func(k int) bool { return tt.drop(legacyToy, k) })
 			if _, err := solve(t, weak, v, someChallenges); err != nil {
 				t.Errorf("without its rule the cheat is still refused, so it shows nothing: %v", err)
 			}
@@ -467,7 +459,7 @@ func TestForgedCommitmentsAreRefused(t *testing.T) {
 		at   int // public input
 	}{
 		{"another old commitment", assertOld, 1},
-		{"another new commitment", assertAfterPairs(toyShape, assertNew), 2},
+		{"another new commitment", assertAfterPairs(legacyToy, assertNew), 2},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			whole := toyCompiled(t, Epoch)
@@ -479,7 +471,7 @@ func TestForgedCommitmentsAreRefused(t *testing.T) {
 			if _, err := solve(t, whole, v, someChallenges); err == nil {
 				t.Error("the circuit accepts the commitment")
 			}
-			weak := weakEpoch(t, toyShape, func(k int) bool { return k == tt.drop })
+			weak := weakEpoch(t, legacyToy, func(k int) bool { return k == tt.drop })
 			if _, err := solve(t, weak, v, someChallenges); err != nil {
 				t.Errorf("without its rule the cheat is still refused: %v", err)
 			}
@@ -517,7 +509,7 @@ func TestEveryComparisonOfTheRhythmStopsALie(t *testing.T) {
 			}
 			t.Run(tt.name, func(t *testing.T) {
 				f := newEpochForger(t, 1000, tt.in)
-				if got, _ := number(f.c.Rhythm[i]); got != tt.was {
+				if got, _ := smallValue(f.c.Rhythm[i]); got != tt.was {
 					t.Fatalf("comparison %d is %d, want %d", i, got, tt.was)
 				}
 				f.c.Rhythm[i], f.lies = 1-tt.was, true
@@ -530,7 +522,7 @@ func TestEveryComparisonOfTheRhythmStopsALie(t *testing.T) {
 					e := newLegacyEpochCircuit(sh)
 					e.without = i + 1
 					return e
-				}}, toyShape)
+				}}, legacyToy)
 				must.OK(t, err)
 				if _, err := solve(t, weak, f.inputs(weak), someChallenges); err != nil {
 					t.Errorf("without the comparison the lie is still refused, so it shows nothing: %v", err)

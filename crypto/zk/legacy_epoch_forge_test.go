@@ -36,9 +36,9 @@ func TestChosenChallengeOfAnEpochIsRefused(t *testing.T) {
 			tt.make(ef.c)
 			ef.inputs(f.p.compiled) // honest multiplicities, as far as there are any
 			tt.rig(ef.c)
-			com := commitElements(ef.elements())
+			com := commitElements(ef.elements(), fr.Element{})
 			st := EpochStatement{ComOld: genesisCommitment, ComNew: com.Bytes(), Epoch: 1}
-			bind, err := st.bind(toyShape, f.keys.circuits[Epoch].vkHash)
+			bind, err := st.bind(legacyToy, f.keys.circuits[Epoch].vkHash)
 			must.OK(t, err)
 			in, err := f.p.compiled.witness(ef.c, bind(nil))
 			must.OK(t, err)

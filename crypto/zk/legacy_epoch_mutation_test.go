@@ -28,7 +28,7 @@ func TestEverySecretInputOfTheEpochMatters(t *testing.T) {
 	w := EpochWitness{old, randomEpoch(r, old, someEpoch+1, 40)}
 	end := applied(t, old, w.Input)
 	st := EpochStatement{ComOld: old.Commit(), ComNew: end.Commit(), EpochOld: old.Epoch, Epoch: w.Input.Epoch}
-	honest := inputs(t, comp, toyShape, st, epochAttempt(toyShape, w), someChallenges)
+	honest := inputs(t, comp, legacyToy, st, epochAttempt(legacyToy, w), someChallenges)
 	for i := comp.public + r.IntN(step); i < len(honest); i += step {
 		v := append(fr.Vector{}, honest...)
 		change := fr.NewElement(1 + r.Uint64N(3))

@@ -42,7 +42,7 @@ func (c *legacyEpochCircuit) rhythm(api frontend.API, w *legacyEpochWires) legac
 	bits := c.Rhythm[:numComparisons]
 	for i, s := range sides {
 		high := c.Rhythm[numComparisons+i]
-		low := api.Sub(greater(api, bits[i], s[0], s[1]), shifted(api, high, 8))
+		low := api.Sub(legacyGreater(api, bits[i], s[0], s[1]), shifted(api, high, 8))
 		if i+1 != c.without {
 			r.bytes = append(r.bytes, high, low)
 		}
@@ -57,8 +57,8 @@ func (c *legacyEpochCircuit) rhythm(api frontend.API, w *legacyEpochWires) legac
 	return r
 }
 
-// greater returns a value that is non-negative if and only if bit = [a > b].
-func greater(api frontend.API, bit, a, b frontend.Variable) frontend.Variable {
+// legacyGreater returns a value that is non-negative if and only if bit = [a > b].
+func legacyGreater(api frontend.API, bit, a, b frontend.Variable) frontend.Variable {
 	api.AssertIsBoolean(bit)
 	d := api.Sub(a, b)
 	return api.Sub(api.Mul(bit, api.Sub(api.Mul(2, d), 1)), d)

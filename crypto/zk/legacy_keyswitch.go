@@ -84,7 +84,7 @@ func (c *legacyKeySwitchCircuit) Define(api frontend.API) error {
 	square(api, c.Mask0, c.Mask1)
 	c.lookups(api, x)
 
-	t := newTernary(api, gamma, len(c.V))
+	t := newTernaryPart(api, gamma, len(c.V))
 	v := t.evaluate(api, x, c.V, muV, c.VLast, c.off)
 	if !c.off(groupSigma) {
 		sigmaDigits.table(api, x, c.S, muS, chain(api, t.low[sigmaDigits.group], len(c.S)))

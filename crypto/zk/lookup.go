@@ -26,7 +26,7 @@ func lookup(api frontend.API, x frontend.Variable, table, mult, queries []fronte
 
 // sumOf adds any number of variables in one pass: adding them one by one would
 // copy ever longer expressions.
-func sumOf(api frontend.API, v []frontend.Variable) frontend.Variable {
+func sumOf(api arithmetic, v []frontend.Variable) frontend.Variable {
 	switch len(v) {
 	case 0:
 		return 0
@@ -46,12 +46,12 @@ func upTo(n int) []frontend.Variable {
 }
 
 // shifted returns v·2^bits.
-func shifted(api frontend.API, v frontend.Variable, bits int) frontend.Variable {
+func shifted(api arithmetic, v frontend.Variable, bits int) frontend.Variable {
 	return api.Mul(v, pow2(bits))
 }
 
 // joinBytes returns the number whose bytes, low first, are b.
-func joinBytes(api frontend.API, b []frontend.Variable) frontend.Variable { return join(api, 8, b...) }
+func joinBytes(api arithmetic, b []frontend.Variable) frontend.Variable { return join(api, 8, b...) }
 
 // splitBytes assigns the low bytes of v, low first.
 func splitBytes(to []frontend.Variable, v uint64) {

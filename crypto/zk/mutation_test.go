@@ -45,7 +45,7 @@ func TestEveryInputIsConstrained(t *testing.T) {
 	for _, tt := range []struct {
 		c  Circuit
 		sh shape
-	}{{Answer4, toyShape}, {KeyShare, toyShape}, {KeySwitch, tailShape}} {
+	}{{Answer4, legacyToy}, {KeyShare, legacyToy}, {KeySwitch, tailShape}} {
 		t.Run(string(tt.c), func(t *testing.T) {
 			st, a := sampleOf(t, tt.c, tt.sh)
 			c := compiledOf(t, tt.c, tt.sh)
@@ -85,7 +85,7 @@ func listOf(name string) string { return strings.TrimRight(name, "_0123456789") 
 func TestSecretInputsAreCommittedBeforeGamma(t *testing.T) {
 	for _, c := range Circuits()[1:] {
 		comp := toyCompiled(t, c)
-		for i, name := range inputNames(t, c, toyShape) {
+		for i, name := range inputNames(t, c, legacyToy) {
 			if i < comp.public {
 				continue
 			}

@@ -5,33 +5,73 @@ import (
 	"math/bits"
 )
 
-// Layout of the plaintext: coefficient 0 counts gateways; value j has four
-// limbs of 12 bits from 1+4j; bin k has two from 128+2k; cell c of a profile has
-// seven from 77+7c: beats 2, milliseconds 3, analysable and irregular epochs.
+// Layout of the plaintext, in limbs of 12 bits, the lowest first:
+//
+//	0          counts gateways
+//	1..76      value j has four limbs from 1+4j
+//	77..100    the patients' figures; see figures.go
+//	108..127   the sums of all intervals, with four limbs each
+//	128..255   bin k has two limbs from 128+2k
+//
+// A profile has its cells in place of the last three. Cell c has seven limbs from 77+7c: beats 2,
+// milliseconds 3, analysable and irregular epochs.
 const (
-	numValues    = 19
-	firstValues  = 14 // those that System1 knows
 	valueLimbs   = 4
 	binLimbs     = 2
 	limbBits     = 12
 	firstValueAt = 1
+	figuresAt    = 77
+	figuresEnd   = 101
+	momentsAt    = 108
 	binsAt       = 128
 	cellsAt      = 77
 	cellLimbs    = 7
 	numCells     = 24
-
-	selFirstPart  = 1 << 14
-	selHistogram  = 1 << 15
-	selRhythm     = 1 << 16 // values 14 to 18
-	selCellRhythm = 1 << 17 // the last two limbs of the open cells
-	selCells      = 20      // bit 20 + c: cell c is open
-	selBits       = selCells + numCells
 )
 
-// Positions of bits in a selection.
+// The values of the plaintext, named as in [State].
 const (
-	selRhythmBit     = 16
-	selCellRhythmBit = 17
+	valuePatients = iota // with a beat
+	valueN
+	valueS1
+	valueS2
+	valueM
+	valueD2
+	valueNN50
+	valueNIRR
+	valueH1
+	valueH2
+	valueOBS
+	valueREJ
+	valueWithinRR // see [within]
+	valueWithinRate
+	valueAnalysable
+	valueIrregular
+	valuePauses
+	valueFast // see [fastWeight]
+	valueSlow
+	numValues
+
+	firstValues = valueAnalysable // the number of those that System1 knows
+)
+
+// The bits of a selection. Each of the first values is selected by the bit of its number.
+const (
+	selFirstPartBit  = 14
+	selHistogramBit  = 15
+	selRhythmBit     = 16 // the values from valueAnalysable on
+	selCellRhythmBit = 17 // the last two limbs of the open cells
+	selFiguresBit    = 18
+	selAllBit        = 19
+	selCells         = 20 // bit 20 + c: cell c is open
+	selBits          = selCells + numCells
+
+	selFirstPart  = 1 << selFirstPartBit
+	selHistogram  = 1 << selHistogramBit
+	selRhythm     = 1 << selRhythmBit
+	selCellRhythm = 1 << selCellRhythmBit
+	selFigures    = 1 << selFiguresBit
+	selAll        = 1 << selAllBit
 )
 
 // selBitOf returns the bit of Sel that selects value j.
@@ -82,9 +122,11 @@ type division struct{ quo, rem uint64 }
 
 // windowSums are the sums of one patient over a window.
 type windowSums struct {
-	values [numValues]uint64 // in plaintext order
-	bins   [NumBins]uint64
-	rr, h  division // of S1² and H1²
+	values  [numValues]uint64 // in plaintext order
+	bins    [NumBins]uint64
+	all     [numMoments]uint64
+	figures [numFigureSums]uint64 // only if they are selected
+	rr, h   division              // of S1² and H1²
 }
 
 // difference returns the sums between two states. It returns [ErrWitness] if
@@ -95,10 +137,14 @@ func difference(start, end *State) (w windowSums, err error) {
 		to         *uint64
 		start, end uint64
 	}{
-		{&v[1], start.N, end.N}, {&v[2], start.S1, end.S1}, {&v[3], start.S2, end.S2}, {&v[4], start.M, end.M},
-		{&v[5], start.D2, end.D2}, {&v[6], start.NN50, end.NN50}, {&v[7], start.NIRR, end.NIRR},
-		{&v[8], start.H1, end.H1}, {&v[9], start.H2, end.H2}, {&v[10], start.OBS, end.OBS}, {&v[11], start.REJ, end.REJ},
-		{&v[14], start.Analysable, end.Analysable}, {&v[15], start.Irregular, end.Irregular}, {&v[16], start.Pauses, end.Pauses},
+		{&v[valueN], start.N, end.N}, {&v[valueS1], start.S1, end.S1}, {&v[valueS2], start.S2, end.S2},
+		{&v[valueM], start.M, end.M}, {&v[valueD2], start.D2, end.D2},
+		{&v[valueNN50], start.NN50, end.NN50}, {&v[valueNIRR], start.NIRR, end.NIRR},
+		{&v[valueH1], start.H1, end.H1}, {&v[valueH2], start.H2, end.H2},
+		{&v[valueOBS], start.OBS, end.OBS}, {&v[valueREJ], start.REJ, end.REJ}, {&v[valuePauses], start.Pauses, end.Pauses},
+		{&v[valueAnalysable], start.Analysable, end.Analysable}, {&v[valueIrregular], start.Irregular, end.Irregular},
+		{&w.all[0], start.All.N, end.All.N}, {&w.all[1], start.All.S1, end.All.S1}, {&w.all[2], start.All.S2, end.All.S2},
+		{&w.all[3], start.All.M, end.All.M}, {&w.all[4], start.All.D2, end.All.D2},
 	} {
 		if d.end < d.start {
 			return w, fmt.Errorf("sums decrease from start to end: %w", ErrWitness)
@@ -110,16 +156,16 @@ func difference(start, end *State) (w windowSums, err error) {
 			return w, fmt.Errorf("bins decrease from start to end: %w", ErrWitness)
 		}
 		w.bins[k] = end.Bins[k] - start.Bins[k]
-		v[17] += fastWeight(k) * w.bins[k]
-		v[18] += slowWeight(k) * w.bins[k]
+		v[valueFast] += fastWeight(k) * w.bins[k]
+		v[valueSlow] += slowWeight(k) * w.bins[k]
 	}
-	if v[1] > 0 {
-		v[0] = 1
+	if v[valueN] > 0 {
+		v[valuePatients] = 1
 	}
-	if w.rr, v[12], err = within(v[1], v[2], v[3]); err != nil {
+	if w.rr, v[valueWithinRR], err = within(v[valueN], v[valueS1], v[valueS2]); err != nil {
 		return w, err
 	}
-	w.h, v[13], err = within(v[1], v[8], v[9])
+	w.h, v[valueWithinRate], err = within(v[valueN], v[valueH1], v[valueH2])
 	return w, err
 }
 
@@ -151,6 +197,9 @@ func Plaintext(sel uint64, start, end []State, cells ...CellSums) ([]uint16, err
 	var sums windowSums
 	for i := range start {
 		w, err := difference(&start[i], &end[i])
+		if err == nil && sel&selFigures != 0 {
+			w.figures, err = w.figureSums()
+		}
 		if err != nil {
 			return nil, fmt.Errorf("patient %d of part: %w", i, err)
 		}
@@ -185,16 +234,17 @@ func fillCells(m []uint16, sel uint64, cells []CellSums) error {
 
 // add adds w to s and reports whether no sum overflowed.
 func (s *windowSums) add(w *windowSums) bool {
+	return addAll(s.values[:], w.values[:]) && addAll(s.bins[:], w.bins[:]) &&
+		addAll(s.all[:], w.all[:]) && addAll(s.figures[:], w.figures[:])
+}
+
+// addAll adds each term to its sum, and reports whether none overflowed.
+func addAll(sums, terms []uint64) bool {
 	var carries uint64
-	for j := range s.values {
-		var c uint64
-		s.values[j], c = bits.Add64(s.values[j], w.values[j], 0)
-		carries |= c
-	}
-	for k := range s.bins {
-		var c uint64
-		s.bins[k], c = bits.Add64(s.bins[k], w.bins[k], 0)
-		carries |= c
+	for i := range sums {
+		var carry uint64
+		sums[i], carry = bits.Add64(sums[i], terms[i], 0)
+		carries |= carry
 	}
 	return carries == 0
 }
@@ -213,6 +263,16 @@ func (s *windowSums) limbs(sel uint64) ([]uint16, error) {
 		if sel&selHistogram != 0 && !putLimbs(m[binsAt+binLimbs*k:][:binLimbs], n) {
 			return nil, fmt.Errorf("lay out bin %d: %w", k, ErrTooLarge)
 		}
+	}
+	for i, v := range s.all {
+		if sel&selAll != 0 && !putLimbs(m[momentsAt+valueLimbs*i:][:valueLimbs], v) {
+			return nil, fmt.Errorf("lay out sum %d of all intervals: %w", i, ErrTooLarge)
+		}
+	}
+	at := figuresAt
+	for i, count := range figureLimbs {
+		putLimbs(m[at:][:count], s.figures[i])
+		at += count
 	}
 	return m, nil
 }

@@ -164,13 +164,13 @@ func TestErrorsHoldNoWitness(t *testing.T) {
 	_, err = k.ProveEpoch(t.Context(), other, w)
 	refused("another state", err, ErrWitness)
 
-	a := epochAttempt(toyShape, w)
+	a := epochAttempt(legacyToy, w)
 	c := a.assigned.(*legacyEpochCircuit)
 	c.RR[1], c.A[1] = 12345, 12345-1234
 	_, err = k.prove(t.Context(), st, a)
 	refused("constraints that do not hold", err, ErrWitness)
 
-	a = epochAttempt(toyShape, w)
+	a = epochAttempt(legacyToy, w)
 	a.assigned.(*legacyEpochCircuit).RR[1] = nil
 	_, err = k.prove(t.Context(), st, a)
 	refused("input that is missing", err, ErrWitness)

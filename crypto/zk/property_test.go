@@ -16,7 +16,7 @@ func reencrypt(t testing.TB, s sampler, st *AnswerStatement, w AnswerWitness) {
 	var err error
 	st.PublicKey, err = newPublicKey(s.sh, a, b)
 	must.OK(t, err)
-	st.encrypt(a, b, w)
+	st.encrypt(s.sh, a, b, w)
 }
 
 // restate recomputes the commitments, plaintext and ciphertext after a test has changed the states of
@@ -37,14 +37,14 @@ func filled(sh shape, v int8) []int8 { return slices.Repeat([]int8{v}, sh.n) }
 
 func wantAnswer(t testing.TB, st AnswerStatement, w AnswerWitness) {
 	t.Helper()
-	a, err := answerAttempt(toyShape, st, w)
+	a, err := answerAttempt(legacyToy, st, w)
 	must.OK(t, err)
-	wantSolved(t, toyShape, st, a)
+	wantSolved(t, legacyToy, st, a)
 }
 
 func TestAnswersOfOneToSixteenPatients(t *testing.T) {
 	for p := 1; p <= MaxPatients; p++ {
-		st, w := newSampler(toyShape, uint64(p)).someAnswer(t, p, 0xffff)
+		st, w := newSampler(legacyToy, uint64(p)).someAnswer(t, p, 0xffff)
 		if got, want := st.circuit() == Answer4, p <= 4; got != want {
 			t.Errorf("%d patients use %s", p, st.circuit())
 		}
@@ -56,7 +56,7 @@ func TestAnswersOfOneToSixteenPatients(t *testing.T) {
 func TestEverySelectionBit(t *testing.T) {
 	for _, bit := range []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 20, 21, 43} {
 		sel := uint64(1 | 1<<bit)
-		st, w := newSampler(toyShape, 77).someAnswer(t, 2, sel)
+		st, w := newSampler(legacyToy, 77).someAnswer(t, 2, sel)
 		wantAnswer(t, st, w)
 		for i, v := range w.M {
 			if v != 0 && !coefficientOf(bit, i) && !coefficientOf(0, i) {
@@ -82,11 +82,11 @@ func coefficientOf(bit, i int) bool {
 }
 
 func TestWindowsWithoutBeats(t *testing.T) {
-	st, w := newSampler(toyShape, 5).someAnswer(t, 4, 0xffff)
+	st, w := newSampler(legacyToy, 5).someAnswer(t, 4, 0xffff)
 	w.End[0] = w.Start[0] // nothing since
 	clear(w.Start[1:3])   // never anything
 	clear(w.End[1:3])
-	restate(t, newSampler(toyShape, 6), &st, &w)
+	restate(t, newSampler(legacyToy, 6), &st, &w)
 	if w.M[1] != 1 {
 		t.Errorf("patients with beats = %d, want 1", w.M[1])
 	}
@@ -95,7 +95,7 @@ func TestWindowsWithoutBeats(t *testing.T) {
 
 // TestPartsAddUp splits patients over two parts in every way: sums stay.
 func TestPartsAddUp(t *testing.T) {
-	_, w := newSampler(toyShape, 8).someAnswer(t, 6, 0xffff)
+	_, w := newSampler(legacyToy, 8).someAnswer(t, 6, 0xffff)
 	whole, err := Plaintext(0xffff, w.Start, w.End)
 	must.OK(t, err)
 	for cut := 1; cut < 6; cut++ {
@@ -132,13 +132,13 @@ func sumsOf(parts ...[]uint16) []uint64 {
 
 // TestExtremesOfAnAnswer takes all randomness and every limb at its bound.
 func TestExtremesOfAnAnswer(t *testing.T) {
-	s := newSampler(toyShape, 10)
+	s := newSampler(legacyToy, 10)
 	for _, tt := range []struct {
 		name string
 		u, e int8
 	}{{"largest", 1, maxError}, {"smallest", -1, -maxError}, {"zero", 0, 0}} {
 		st, w := s.someAnswer(t, 1, 0xffff)
-		w.U, w.E0, w.E1 = filled(toyShape, tt.u), filled(toyShape, tt.e), filled(toyShape, tt.e)
+		w.U, w.E0, w.E1 = filled(legacyToy, tt.u), filled(legacyToy, tt.e), filled(legacyToy, tt.e)
 		reencrypt(t, s, &st, w)
 		t.Run(tt.name, func(t *testing.T) { wantAnswer(t, st, w) })
 	}
@@ -155,7 +155,7 @@ func fullState() State {
 }
 
 func TestLargestSums(t *testing.T) {
-	s := newSampler(toyShape, 11)
+	s := newSampler(legacyToy, 11)
 	st, w := s.someAnswer(t, 1, 0xffff)
 	w.Start[0], w.End[0] = State{}, fullState()
 	restate(t, s, &st, &w)
@@ -181,7 +181,7 @@ func TestLargestSums(t *testing.T) {
 				t.Fatalf("Plaintext: error %v, want %v", err, tt.want)
 			}
 			if w.M = m; err != nil {
-				_, err := answerAttempt(toyShape, st, w)
+				_, err := answerAttempt(legacyToy, st, w)
 				if !errors.Is(err, tt.want) {
 					t.Errorf("answerAttempt: error %v, want %v", err, tt.want)
 				}
@@ -194,7 +194,7 @@ func TestLargestSums(t *testing.T) {
 }
 
 func TestSharesOfEveryOwner(t *testing.T) {
-	for _, sh := range []shape{toyShape, tailShape} {
+	for _, sh := range []shape{legacyToy, tailShape} {
 		for owned := range maxKeys + 1 {
 			st, w := newSampler(sh, uint64(owned)).keySwitch(owned)
 			t.Run(fmt.Sprintf("%d sub-keys, %d opened", owned, sh.k), func(t *testing.T) { wantShare(t, sh, st, w) })
@@ -240,18 +240,18 @@ func setSigma(st *KeySwitchStatement, w *KeySwitchWitness, sigma, e []int8) {
 }
 
 func TestExtremesOfASubKey(t *testing.T) {
-	st, w := newSampler(toyShape, 13).keyShare()
-	w.S, w.E = filled(toyShape, 1), filled(toyShape, -maxError)
+	st, w := newSampler(legacyToy, 13).keyShare()
+	w.S, w.E = filled(legacyToy, 1), filled(legacyToy, -maxError)
 	st.B = mulAdd(st.A, negated(w.S), widen(w.E))
-	a, err := keyShareAttempt(toyShape, st, w)
+	a, err := keyShareAttempt(legacyToy, st, w)
 	must.OK(t, err)
-	wantSolved(t, toyShape, st, a)
+	wantSolved(t, legacyToy, st, a)
 }
 
 // TestCircuitsOfTheFirstRelease: networks go on with their keys until the ledger starts
 // others. States that carry a rhythm open there, too, and those without one here.
 func TestCircuitsOfTheFirstRelease(t *testing.T) {
-	first := toyShape.in(1)
+	first := legacyToy.in(1)
 	st, w := newSampler(first, 5).someAnswer(t, 2, 0xffff)
 	a, err := answerAttempt(first, st, w)
 	must.OK(t, err)
@@ -261,7 +261,7 @@ func TestCircuitsOfTheFirstRelease(t *testing.T) {
 	s := wantEpoch(t, first, State{}, knownEpoch())
 	next := fits(s, s.Epoch+1, 0, repeat(20, Beat{RR: 800})...)
 	next.Observed = 300
-	s = wantEpoch(t, toyShape, s, next)
+	s = wantEpoch(t, legacyToy, s, next)
 	if s.Analysable != 1 {
 		t.Errorf("%d analysable epochs after the change of circuits, want 1", s.Analysable)
 	}

@@ -20,6 +20,27 @@ func newRemainders(d *fr.Element) (x, y remainder) {
 	return x, y
 }
 
+// remaindersOf returns those of x + T·y - product in both lanes. The shorter of x and y continues
+// with zeros.
+func remaindersOf(x, y Residues, product []fr.Element) (low, high []remainder) {
+	d := integers(fold(x, y, false))
+	low, high = make([]remainder, len(d)), make([]remainder, len(d))
+	for i := range d {
+		low[i], high[i] = newRemainders(d[i].Sub(&d[i], &product[i]))
+	}
+	return low, high
+}
+
+// errorsAre reports whether the errors are the first of those in want.
+func errorsAre(v []remainder, want []int8) bool {
+	for i := range v {
+		if v[i].e != small(int64(want[i])) {
+			return false
+		}
+	}
+	return true
+}
+
 // quotientsFit reports whether every quotient lies in [-size/2, size/2). It fails
 // with probability 2e-13 for fresh randomness.
 func quotientsFit(v []remainder, size int64) bool {

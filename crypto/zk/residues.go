@@ -60,3 +60,15 @@ func checkAll(n int, polys ...named) error {
 	}
 	return nil
 }
+
+func (r Residues) head(k int) Residues { return Residues{r.Q0[:k], r.Q1[:k]} }
+
+func (r Residues) tail(from int) Residues { return Residues{r.Q0[from:], r.Q1[from:]} }
+
+func (r Residues) negated() Residues {
+	out := Residues{make([]uint64, len(r.Q0)), make([]uint64, len(r.Q1))}
+	for i := range r.Q0 {
+		out.Q0[i], out.Q1[i] = (q0-r.Q0[i])%q0, (q1-r.Q1[i])%q1
+	}
+	return out
+}

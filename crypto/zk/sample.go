@@ -69,8 +69,6 @@ func (r Residues) add(y Residues) Residues {
 	return out
 }
 
-func (r Residues) head(k int) Residues { return Residues{r.Q0[:k], r.Q1[:k]} }
-
 // subKey deals a sub-key for a.
 func (s sampler) subKey(a Residues) (w KeyShareWitness, b Residues) {
 	w = KeyShareWitness{S: s.short(1), E: s.short(maxError)}
@@ -151,7 +149,7 @@ func (s sampler) answer(patients int, sel uint64) (AnswerStatement, AnswerWitnes
 		return st, w, err
 	}
 	w.U, w.E0, w.E1, w.M = s.short(1), s.short(maxError), s.short(maxError), m
-	st.encrypt(a, b, w)
+	st.encrypt(s.sh, a, b, w)
 	return st, w, nil
 }
 
@@ -161,6 +159,9 @@ func (s sampler) window(epoch uint32) (start, end State, err error) {
 		in := EpochInput{Epoch: epoch - 1 + uint32(i), Observed: 150, Rejected: 1}
 		if in.Rhythm = s.sh.countsRhythm(); in.Rhythm {
 			in.Pauses = 1
+		}
+		if in.All = !s.sh.isLegacy(); in.All {
+			in.Rejected, in.Added = 3, Moments{N: 2, S1: 500 + 1100, S2: 500*500 + 1100*1100, M: 1, D2: 600 * 600}
 		}
 		in.Rho[0] = byte(s.r.Uint32())
 		for range 20 {
@@ -175,13 +176,16 @@ func (s sampler) window(epoch uint32) (start, end State, err error) {
 }
 
 // encrypt computes c0 and c1.
-func (st *AnswerStatement) encrypt(a, b Residues, w AnswerWitness) {
+func (st *AnswerStatement) encrypt(sh shape, a, b Residues, w AnswerWitness) {
 	e := widen(w.E0)
 	delta, _ := unfold(new(fr.Element).SetBigInt(deltaQ))
 	for i, v := range w.M {
 		e[i] = e[i].add(delta.mul(int64(v)))
 	}
 	st.C0, st.C1 = mulAdd(b, w.U, e), mulAdd(a, w.U, widen(w.E1))
+	if !sh.isLegacy() {
+		st.C0 = st.C0.head(Opened)
+	}
 }
 
 // answerSample returns the sample of an answer circuit with so many slots.
@@ -190,6 +194,9 @@ func answerSample(patients int) func(shape) (Statement, *attempt, error) {
 		sel := uint64(0xffff)
 		if sh.countsRhythm() {
 			sel |= selRhythm
+		}
+		if !sh.isLegacy() {
+			sel |= selAll
 		}
 		st, w, err := newSampler(sh, 3).answer(patients, sel)
 		if err != nil {

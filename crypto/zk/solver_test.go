@@ -87,5 +87,5 @@ func wantSolved(t testing.TB, sh shape, st Statement, a *attempt) {
 	}
 }
 
-// tailShape has unopened coefficients, which toyShape has not.
-var tailShape = shape{version: 1, n: 256, k: 64, beats: 64}
+// tailShape has unopened coefficients, which legacyToy has not.
+var tailShape = shape{version: 1, n: 256, k: 64, beats: 64, block: 15}

@@ -72,7 +72,7 @@ func TestEpochStatementRefuses(t *testing.T) {
 		{"old commitment not below p", EpochStatement{ComOld: modulus, ComNew: com, EpochOld: 1, Epoch: 2}, ErrStatement},
 		{"new commitment not below p", EpochStatement{ComOld: com, ComNew: modulus, EpochOld: 1, Epoch: 2}, ErrStatement},
 	} {
-		if _, err := tt.st.bind(toyShape, [32]byte{}); !errors.Is(err, tt.want) {
+		if _, err := tt.st.bind(legacyToy, [32]byte{}); !errors.Is(err, tt.want) {
 			t.Errorf("%s: bind = %v, want %v", tt.name, err, tt.want)
 		}
 	}

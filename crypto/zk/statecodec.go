@@ -5,14 +5,15 @@ import (
 	"fmt"
 )
 
-// StateSize is the length of an encoded State: a version byte, the sums, and
-// the fields that link it to the next epoch. A state with rhythm counts appends
-// three more sums.
+// StateSize is the length of the shortest encoded State: a version byte, the sums, and the fields
+// that link it to the next epoch. Version 2 appends the three counts of the rhythm, and version 3
+// also the five sums of all intervals.
 const StateSize = 1 + 8*(NumBins+11) + 4 + 8 + 2 + 20
 
 const (
 	stateVersion  = 1
 	rhythmVersion = 2
+	allVersion    = 3
 )
 
 // sums lists the additive fields in the order of their encoding.
@@ -20,17 +21,34 @@ func (s *State) sums() [11]*uint64 {
 	return [11]*uint64{&s.N, &s.M, &s.NN50, &s.NIRR, &s.OBS, &s.REJ, &s.S1, &s.S2, &s.D2, &s.H1, &s.H2}
 }
 
-func (s *State) rhythm() [3]*uint64 { return [3]*uint64{&s.Analysable, &s.Irregular, &s.Pauses} }
-
-// Marshal encodes the state. The result is secret, because Rho opens the
-// commitment. A state without rhythm counts is written in the format that older
-// builds read.
-func (s State) Marshal() []byte {
-	version := byte(stateVersion)
-	if s.Analysable != 0 || s.Pauses != 0 {
-		version = rhythmVersion
+// appendix lists the fields that a version appends.
+func (s *State) appendix(version byte) (fields []*uint64) {
+	if version >= rhythmVersion {
+		fields = append(fields, &s.Analysable, &s.Irregular, &s.Pauses)
 	}
-	b := append(make([]byte, 0, StateSize+24), version)
+	if version >= allVersion {
+		all := s.All.fields()
+		fields = append(fields, all[:]...)
+	}
+	return fields
+}
+
+// version returns the oldest version that can hold the state.
+func (s *State) version() byte {
+	switch {
+	case s.All != Moments{}:
+		return allVersion
+	case s.Analysable != 0 || s.Pauses != 0:
+		return rhythmVersion
+	}
+	return stateVersion
+}
+
+// Marshal encodes the state in the oldest version that can hold it, so that older builds read it
+// if they can. The result is secret, because Rho opens the commitment.
+func (s State) Marshal() []byte {
+	appendix := s.appendix(s.version())
+	b := append(make([]byte, 0, StateSize+8*len(appendix)), s.version())
 	for _, n := range s.Bins {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}
@@ -41,10 +59,8 @@ func (s State) Marshal() []byte {
 	b = binary.BigEndian.AppendUint64(b, s.LastTS)
 	b = binary.BigEndian.AppendUint16(b, s.LastRR)
 	b = append(b, s.Rho[:]...)
-	if version == rhythmVersion {
-		for _, v := range s.rhythm() {
-			b = binary.BigEndian.AppendUint64(b, *v)
-		}
+	for _, v := range appendix {
+		b = binary.BigEndian.AppendUint64(b, *v)
 	}
 	return b
 }
@@ -56,13 +72,15 @@ func (s State) Marshal() []byte {
 // It does not check the state against a commitment; compare [State.Commit] for
 // that.
 func ParseState(b []byte) (State, error) {
-	first := len(b) == StateSize && b[0] == stateVersion
-	if !first && (len(b) != StateSize+24 || b[0] != rhythmVersion) {
-		return State{}, fmt.Errorf("state of %d bytes, want %d of version %d, or %d of version %d: %w",
-			len(b), StateSize, stateVersion, StateSize+24, rhythmVersion, ErrEncoding)
+	if len(b) == 0 || b[0] < stateVersion || b[0] > allVersion {
+		return State{}, fmt.Errorf("state of %d bytes has no known version: %w", len(b), ErrEncoding)
+	}
+	var s State
+	version, appendix := b[0], s.appendix(b[0])
+	if want := StateSize + 8*len(appendix); len(b) != want {
+		return State{}, fmt.Errorf("state of version %d has %d bytes, want %d: %w", version, len(b), want, ErrEncoding)
 	}
 	b = b[1:]
-	var s State
 	for k := range s.Bins {
 		s.Bins[k], b = binary.BigEndian.Uint64(b), b[8:]
 	}
@@ -73,16 +91,22 @@ func ParseState(b []byte) (State, error) {
 	s.LastTS = binary.BigEndian.Uint64(b[4:])
 	s.LastRR = binary.BigEndian.Uint16(b[12:])
 	copy(s.Rho[:], b[14:])
-	if !first {
-		b = b[14+len(s.Rho):]
-		for _, v := range s.rhythm() {
-			*v, b = binary.BigEndian.Uint64(b), b[8:]
-		}
+	b = b[14+len(s.Rho):]
+	for _, v := range appendix {
+		*v, b = binary.BigEndian.Uint64(b), b[8:]
 	}
-	if first == (s.Analysable != 0 || s.Pauses != 0) || !s.possible() {
+	if version != s.version() || !s.possible() || !s.allPossible() {
 		return State{}, fmt.Errorf("state contradicts itself: %w", ErrEncoding)
 	}
 	return s, nil
+}
+
+// allPossible reports whether the sums of all intervals can belong to the other sums.
+func (s *State) allPossible() bool {
+	all := s.All
+	counted := all.N <= uint64(s.Epoch)*(MaxBeats+MaxRejected) && all.N <= s.N+s.REJ && all.M <= all.N
+	inRange := all.S1 >= MinRR*all.N && all.S1 <= MaxRR*all.N && all.S2 <= MaxRR*all.S1
+	return counted && inRange && all.D2 <= maxDiff*maxDiff*all.M
 }
 
 // possible reports whether some sequence of epochs can lead to the sums.

@@ -34,7 +34,8 @@ type Item struct {
 
 // EpochStatement asserts that the state under ComNew is the state under ComOld
 // plus at most MaxBeats accepted beats of Epoch, with every RR in [MinRR,
-// MaxRR] and increasing times inside the epoch.
+// MaxRR] and increasing times inside the epoch. What [EpochInput] calls declared
+// is only shown to lie within bounds.
 //
 // The caller must check that the pseudonym is enrolled at this gateway, that
 // (EpochOld, ComOld) is the head of its accepted chain (initially 0 and
@@ -63,7 +64,9 @@ type EpochWitness struct {
 // remaining stretch.
 //
 // The caller must look up Start and End of every stretch, derive Sel from the
-// query, and parse the ciphertext whose digest the ledger holds.
+// query, and parse the ciphertext whose digest the ledger holds. For the patients'
+// figures it must also make sure that no other statement of the query has one
+// of these patients.
 type AnswerStatement struct {
 	Origin     string
 	QueryID    [32]byte
@@ -75,7 +78,7 @@ type AnswerStatement struct {
 	Sel        uint64     // as stat.Selection; System1 knows bits 0 to 15
 	Start, End [][32]byte // commitments, one per pseudonym; genesis: GenesisCommitment
 	Ciphertext [32]byte   // digest
-	C0, C1     Residues
+	C0, C1     Residues   // since System3, C0 has only its first Opened coefficients
 	PublicKey  *PublicKey
 }
 
@@ -112,6 +115,12 @@ type KeyShareWitness struct{ S, E []int8 }
 // The caller must recompute B from the accepted sub-keys that this server owns
 // and C1 from the certified ciphertexts, and check the querier's key (AQ, BQ)
 // against the digest in the query.
+//
+// Since System3 the proof covers only the first K coefficients of B, with
+// |E| <= 256. These determine Sigma only if A is the expansion of the common
+// random string, and every sub-key's own proof has been verified. The caller must
+// therefore never take A from a message or a receipt. AQ must be the expansion of
+// a seed, too, or the querier could choose it so that shares cannot be proven.
 type KeySwitchStatement struct {
 	Origin string
 	Octx   [32]byte // context of the decryption

@@ -21,7 +21,7 @@ func TestWeightsHintDoesNotDependOnItsGoPath(t *testing.T) {
 		t.Fatalf("the function is named %s, which hides a dependence on its path", goPath)
 	}
 
-	hints := compiledOf(t, KeySwitch, toyShape).r1cs.MHintsDependencies
+	hints := compiledOf(t, KeySwitch, legacyToy).r1cs.MHintsDependencies
 	must.Equal(t, hints[id], released)
 	must.Equal(t, hints[solver.GetHintID(computeWeights)], "")
 	must.Equal(t, solver.GetHintName(solver.GetRegisteredHint(id)), goPath)

@@ -16,7 +16,7 @@ func wantErr(t testing.TB, got, want error) {
 }
 
 func TestAnswerRefusesBadWitnesses(t *testing.T) {
-	s := newSampler(toyShape, 41)
+	s := newSampler(legacyToy, 41)
 	st, w := s.someAnswer(t, 3, 0xffff)
 	for name, tt := range map[string]struct {
 		change func(st *AnswerStatement, w *AnswerWitness)
@@ -61,7 +61,7 @@ func TestAnswerRefusesBadWitnesses(t *testing.T) {
 			st.C0, st.C1 = st.C0.clone(), st.C1.clone()
 			w.U, w.E0, w.E1, w.M, w.Start = slices.Clone(w.U), slices.Clone(w.E0), slices.Clone(w.E1), slices.Clone(w.M), slices.Clone(w.Start)
 			tt.change(&st, &w)
-			_, err := answerAttempt(toyShape, st, w)
+			_, err := answerAttempt(legacyToy, st, w)
 			wantErr(t, err, tt.want)
 		})
 	}
@@ -69,7 +69,7 @@ func TestAnswerRefusesBadWitnesses(t *testing.T) {
 
 // TestHistogramWindows: patients times epochs, at the bound and one above it.
 func TestHistogramWindows(t *testing.T) {
-	st, _ := newSampler(toyShape, 42).someAnswer(t, 16, 0xffff)
+	st, _ := newSampler(legacyToy, 42).someAnswer(t, 16, 0xffff)
 	st.From = 1
 	for _, tt := range []struct {
 		epochs uint64
@@ -77,22 +77,22 @@ func TestHistogramWindows(t *testing.T) {
 		want   error
 	}{{104857, 0xffff, nil}, {104858, 0xffff, ErrStatement}, {104858, 0x7fff, nil}} {
 		st.To, st.Sel = st.From+tt.epochs, tt.sel
-		wantErr(t, st.check(toyShape), tt.want)
+		wantErr(t, st.check(legacyToy), tt.want)
 	}
 }
 
 // TestQuotientOutOfRange covers a case that an honest encryption meets once in 5·10^12.
 func TestQuotientOutOfRange(t *testing.T) {
 	f := largeQuotient(t)
-	s := newSampler(toyShape, 25)
+	s := newSampler(legacyToy, 25)
 	_, w := s.someAnswer(t, 2, 0xffff)
-	_, w.U = aligned(toyShape.n, 1)
-	_, err := answerAttempt(toyShape, f.st.(AnswerStatement), w)
+	_, w.U = aligned(legacyToy.n, 1)
+	_, err := answerAttempt(legacyToy, f.st.(AnswerStatement), w)
 	wantErr(t, err, ErrReencrypt)
 }
 
 func TestSubKeyRefusesBadWitnesses(t *testing.T) {
-	st, w := newSampler(toyShape, 43).keyShare()
+	st, w := newSampler(legacyToy, 43).keyShare()
 	for name, tt := range map[string]struct {
 		change func(st *KeyShareStatement, w *KeyShareWitness)
 		want   error
@@ -109,7 +109,7 @@ func TestSubKeyRefusesBadWitnesses(t *testing.T) {
 			st, w := st, w
 			st.B, w.S, w.E = st.B.clone(), slices.Clone(w.S), slices.Clone(w.E)
 			tt.change(&st, &w)
-			_, err := keyShareAttempt(toyShape, st, w)
+			_, err := keyShareAttempt(legacyToy, st, w)
 			wantErr(t, err, tt.want)
 		})
 	}
@@ -143,22 +143,22 @@ func TestShareRefusesBadWitnesses(t *testing.T) {
 }
 
 func TestStatementsRefuseWhatIsNoFieldElement(t *testing.T) {
-	st, _ := newSampler(toyShape, 45).someAnswer(t, 1, 1)
-	_, err := st.bind(toyShape, [32]byte{})
+	st, _ := newSampler(legacyToy, 45).someAnswer(t, 1, 1)
+	_, err := st.bind(legacyToy, [32]byte{})
 	wantErr(t, err, nil)
 	for i := range st.End[0] {
 		st.End[0][i] = 0xff
 	}
-	_, err = st.bind(toyShape, [32]byte{})
+	_, err = st.bind(legacyToy, [32]byte{})
 	wantErr(t, err, ErrStatement)
 }
 
 func TestSeventeenPatientsAreTooMany(t *testing.T) {
-	st, _ := newSampler(toyShape, 46).someAnswer(t, MaxPatients, 1)
-	wantErr(t, st.check(toyShape), nil)
+	st, _ := newSampler(legacyToy, 46).someAnswer(t, MaxPatients, 1)
+	wantErr(t, st.check(legacyToy), nil)
 	st.Pseudonyms = append(st.Pseudonyms, [16]byte{0xff})
 	st.Start, st.End = append(st.Start, st.Start[0]), append(st.End, st.End[0])
-	wantErr(t, st.check(toyShape), ErrStatement)
+	wantErr(t, st.check(legacyToy), ErrStatement)
 }
 
 // aligned returns a key of largest coefficients and the signs that add them all
@@ -180,12 +180,12 @@ func TestQuotientsOfKeysOutOfRange(t *testing.T) {
 	_, err := keyShareAttempt(fullShape, st, w)
 	wantErr(t, err, ErrReencrypt)
 
-	sw, wsw := newSampler(toyShape, 48).keySwitch(0)
-	a, sigma := aligned(toyShape.n, maxKeys)
+	sw, wsw := newSampler(legacyToy, 48).keySwitch(0)
+	a, sigma := aligned(legacyToy.n, maxKeys)
 	sw.A = a
-	setSigma(&sw, &wsw, sigma, make([]int8, toyShape.n))
-	sw.share(wsw, make([]int8, toyShape.n), make([]int128, toyShape.k))
-	_, err = keySwitchAttempt(toyShape, sw, wsw)
+	setSigma(&sw, &wsw, sigma, make([]int8, legacyToy.n))
+	sw.share(wsw, make([]int8, legacyToy.n), make([]int128, legacyToy.k))
+	_, err = keySwitchAttempt(legacyToy, sw, wsw)
 	wantErr(t, err, ErrReencrypt)
 }
 
@@ -206,7 +206,7 @@ func TestFailingProverSaysNothing(t *testing.T) {
 // places, under the same keys.
 func TestAPatientInTwoPlaces(t *testing.T) {
 	k := toyKeys(t, Answer4)
-	s := newSampler(toyShape, 9)
+	s := newSampler(legacyToy, 9)
 	st, w := s.someAnswer(t, 3, 0xffff)
 	var states []State // of epochs 99 to 103
 	var x State
