@@ -1,11 +1,14 @@
 package zk
 
 import (
+	"math"
 	"math/big"
 	"math/rand/v2"
 	"testing"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
+
+	"statnet/test/must"
 )
 
 // Everything here is held against math/big, slow and obvious.
@@ -248,5 +251,62 @@ func TestBoundsOfTheArgument(t *testing.T) {
 	}
 	if p, want := uint64(MaxPatients), uint64(1)<<31; maxHistogram*MaxBeats >= want || p*4096 > maxHistogram {
 		t.Error("a histogram slot can carry")
+	}
+	t.Run("runs", wantBoundsOfRuns)
+	t.Run("rows and sums", wantBoundsOfSums)
+}
+
+// wantBoundsOfRuns recomputes the sizes on which an [identity] rests.
+func wantBoundsOfRuns(t *testing.T) {
+	sh := fullShape.in(3)
+	n, k, q := float64(sh.n), float64(sh.k), float64(q0)*float64(q1)
+	for lane, size := range map[string]float64{
+		"c0, c1 and h1": q*(1+n/2+rangeR/2) + math.Exp2(float64(deltaQ.BitLen()+limbBits)),
+		"h0":            q*(1+n/2*(maxKeys+1)+rangeOpened/2) + math.Exp2(smudgeBits),
+		"B":             q * (2 + n/2*maxKeys + limbValues/2),
+	} {
+		if size >= math.Exp2(122) {
+			t.Errorf("the lane of %s can reach 2^%.1f", lane, math.Log2(size))
+		}
+	}
+	if rangeOpened/2 <= n/2*(maxKeys+1)+1 {
+		t.Error("whether a share can be proven depends on sigma and on the querier's b")
+	}
+	must.Equal(t, nibbleValues*nibbleValues, rangeR)
+	must.Equal(t, limbValues, rangeRS)
+	must.Equal(t, (sh.n-1)%sh.block+sh.block%ternaryDigits.group, 0)
+
+	// Two short solutions of B differ by a short delta. Its norm bounds the number of its NTT values
+	// that vanish, and k coefficients of a·delta are uniform if k values remain.
+	vanishing := math.Floor(n * math.Log2(2*maxKeys*math.Sqrt(n)) / math.Log2(q1))
+	unionBound := n*math.Log2(4*maxKeys+1) + k*math.Log2((2*limbValues+1)/q)
+	if n-vanishing < k || unionBound > -7800 {
+		t.Errorf("%v coefficients of B do not determine sigma: %v values vanish, and the bound is 2^%.0f", k, vanishing, unionBound)
+	}
+}
+
+// wantBoundsOfSums recomputes the sizes on which the rows of an epoch, the sums of all intervals and
+// the patients' figures rest.
+func wantBoundsOfSums(t *testing.T) {
+	const beats = (MaxBeats + MaxRejected) * MaxWindow
+	for what, tt := range map[string]struct{ value, limit uint64 }{
+		"an interval in a pair":   {MaxRR + maxDiff, padding},
+		"the high part":           {mostHigh, padding >> 8},
+		"the last interval":       {1<<newEpochRows(1).Last.bits - 1, padding},
+		"all intervals":           {MaxAllEpochs * (MaxBeats + MaxRejected), 1 << momentSlot},
+		"their squares":           {MaxAllEpochs * maxEpochRR * MaxRR, 1 << momentSlot},
+		"their differences":       {MaxAllEpochs * maxDiff * (2*maxEpochRR + MaxRR), 1 << momentSlot},
+		"an RMSSD":                {10 * maxDiff, 1 << figureBits},
+		"a sum of figures":        {MaxPatients << figureBits, 1 << (2 * limbBits)},
+		"a sum of their squares":  {MaxPatients * (1<<figureBits - 1) * (1<<figureBits - 1), 1 << (3 * limbBits)},
+		"the remainder of a root": {beats << (figureBits + 1), 1 << newSlotFigures().SDNN.Remainder.bits},
+		"the distance to the cap": {beats, 1 << newSlotFigures().Capped.Distance.bits},
+		"irregular epochs":        {irregularPart * MaxWindow, 1 << newSlotFigures().Irregular.Distance.bits},
+		"bits of the counts":      {countsEnd, fr.Bits},
+		"bits of all intervals":   {numMoments * momentSlot, fr.Bits},
+	} {
+		if tt.value >= tt.limit {
+			t.Errorf("%s: %d is not below %d", what, tt.value, tt.limit)
+		}
 	}
 }
