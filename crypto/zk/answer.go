@@ -14,7 +14,7 @@ import (
 // PublicKey is the collective key (b, a), prepared once for all answers under
 // it. Safe for concurrent use.
 type PublicKey struct {
-	b, a     lifted                // centred
+	b, a     lifted                // centred; only the legacy circuits read their values
 	spectrum func() spectrum       // of cen(b) + T·cen(a), computed by the first prover
 	windows  func() (a, b *window) // for c1 and c0, computed for the first proof
 }
@@ -27,6 +27,7 @@ func newPublicKey(sh shape, a, b Residues) (*PublicKey, error) {
 	if err := checkAll(sh.n, named{"a", a}, named{"b", b}); err != nil {
 		return nil, fmt.Errorf("prepare collective key: %w", err)
 	}
+	a, b = a.copied(), b.copied() // they are read later
 	return &PublicKey{
 		b: lift(b, true), a: lift(a, true),
 		spectrum: sync.OnceValue(func() spectrum { return transformRaw(fold(b, a, true)) }),

@@ -15,13 +15,14 @@ import (
 //	82..86   rejected beats in 0.01 % of all beats
 //	87..91   SDNN of the accepted intervals, in 0.1 ms
 //	92..96   their RMSSD, in 0.1 ms
-//	97       slots with a beat and an observed second, which have the first two figures
+//	97       slots with an observed second and a beat, accepted or not; these have the first two figures
 //	98       those of them with a pause
 //	99       slots with an analysable epoch, which have the other two figures
 //	100      those of them in which at least a tenth of the analysable epochs is irregular
 //
 // Each figure is rounded down. A slot without a figure adds 0, so that no patient has to be omitted
-// in public because of her data.
+// in public because of her data. Such a slot gives no cover: if only one slot has a figure, the sum is
+// that patient's value, and the sum and squares of two give both values.
 const (
 	numFigureSums = 12
 	figureBits    = 16

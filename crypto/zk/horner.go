@@ -35,15 +35,6 @@ func commit(api frontend.API, list ...frontend.Variable) (frontend.Variable, err
 	return api.Compiler().(frontend.Committer).Commit(list...)
 }
 
-// join returns sum v_i·2^(bits·i): the number whose digits are v, low first.
-func join(api arithmetic, bits int, v ...frontend.Variable) frontend.Variable {
-	terms := make([]frontend.Variable, len(v))
-	for i, x := range v {
-		terms[i] = api.Mul(x, pow2(bits*i))
-	}
-	return sumOf(api, terms)
-}
-
 // square puts each mask into a constraint. A committed value that appears in
 // none has the point at infinity as its base and hides nothing.
 func square(api frontend.API, masks ...frontend.Variable) {

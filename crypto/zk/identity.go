@@ -130,8 +130,11 @@ func (id identity) weights(c constrainer, gamma frontend.Variable) ([]frontend.V
 	return builder.NewHintForId(blockWeightsID, ternaryDigits.size(), in...)
 }
 
-// blockWeightsID is how the compiled circuits refer to [computeBlockWeights], so it must stay.
-const blockWeightsID solver.HintID = 0x7e3c76f3
+// The compiled circuits refer to [computeBlockWeights] by this name and id, so both must stay.
+const (
+	blockWeightsName               = "block weights"
+	blockWeightsID   solver.HintID = 0x7e3c76f3
+)
 
 // computeBlockWeights is the hint of [identity.weights]. It takes gamma, the number of groups in a
 // block, and then each block's window and groups.

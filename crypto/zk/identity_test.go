@@ -122,3 +122,19 @@ func TestAShareFitsTheWorstQuerier(t *testing.T) {
 		wantSolved(t, sh, st, a)
 	}
 }
+
+// TestAPublicKeyOwnsItsPolynomials changes the caller's slices before the key makes its windows.
+func TestAPublicKeyOwnsItsPolynomials(t *testing.T) {
+	s := newSampler(toyShape, 16)
+	st, w := s.someAnswer(t, 1, 0xf)
+	a, b := s.uniform(), s.uniform()
+	var err error
+	st.PublicKey, err = newPublicKey(toyShape, a, b)
+	must.OK(t, err)
+	st.encrypt(toyShape, a, b, w)
+	clear(a.Q0)
+	clear(b.Q0)
+	attempt, err := answerAttempt(toyShape, st, w)
+	must.OK(t, err)
+	wantSolved(t, toyShape, st, attempt)
+}

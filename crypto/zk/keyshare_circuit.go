@@ -1,10 +1,6 @@
 package zk
 
-import (
-	"math/big"
-
-	"github.com/consensys/gnark/frontend"
-)
+import "github.com/consensys/gnark/frontend"
 
 // keyShareCircuit shows b = e - a·s mod Q with s ternary and |e| <= maxError:
 //
@@ -108,28 +104,4 @@ func (t ternaryPart) evaluate(api frontend.API, x frontend.Variable, packed, mu 
 		api.AssertIsEqual(api.Mul(last, last, last), last)
 	}
 	return api.Add(ternaryDigits.evaluate(api, mu, t.low), api.Mul(last, t.last))
-}
-
-var (
-	negQ  = new(big.Int).Neg(modulusQ)
-	negQT = new(big.Int).Mul(negQ, foldT)
-)
-
-// offset returns Q·r - e, which undoes the shifts of an error by e and of its
-// quotient by r.
-func offset(e, r int64) *big.Int {
-	v := new(big.Int).Mul(modulusQ, big.NewInt(r))
-	return v.Sub(v, big.NewInt(e))
-}
-
-func blank(n int) []frontend.Variable { return make([]frontend.Variable, n) }
-
-func vars(v ...frontend.Variable) []frontend.Variable { return v }
-
-func concat(lists ...[]frontend.Variable) []frontend.Variable {
-	var out []frontend.Variable
-	for _, l := range lists {
-		out = append(out, l...)
-	}
-	return out
 }

@@ -68,8 +68,9 @@ func keySwitchAttempt(sh shape, st KeySwitchStatement, w KeySwitchWitness) (*att
 	if !errorsFit(r.h1, maxError) || !smudgingFits(r.h0) {
 		return nil, fmt.Errorf("share is not that of sub-keys and mask: %w", ErrWitness)
 	}
-	// The quotients of h0 always fit. Those of h1 fail once in 10^13 shares, whatever sigma is.
-	if !quotientsFit(r.h1, rangeR) || !quotientsFit(r.b[:sh.k], rangeRS) {
+	// The quotients of h0 always fit. Those of h1 fail once in 10^13 shares, whatever sigma is. Those
+	// of B fail for one sum of sub-keys in 2·10^14, which then needs a new collective key.
+	if !quotientsFit(r.h1, rangeR) || !quotientsFit(r.b[:sh.k], limbValues) {
 		return nil, fmt.Errorf("share: %w", ErrReencrypt)
 	}
 	s := newKeySwitchCircuit(sh)

@@ -1,6 +1,9 @@
 package zk
 
-import "github.com/consensys/gnark/frontend"
+import (
+	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
+	"github.com/consensys/gnark/frontend"
+)
 
 // The legacy files hold the circuits of [System1] and [System2] that later systems have replaced.
 // Clusters prove with them until their next ceremony, and old receipts need them for good. Their
@@ -19,4 +22,12 @@ func legacyDefinitions() []definition {
 		{name: KeySwitch, rounds: 2, sample: keySwitchSample,
 			empty: func(sh shape) frontend.Circuit { return newLegacyKeySwitchCircuit(sh) }},
 	}
+}
+
+// negate changes the sign of every element.
+func negate(v []fr.Element) []fr.Element {
+	for i := range v {
+		v[i].Neg(&v[i])
+	}
+	return v
 }

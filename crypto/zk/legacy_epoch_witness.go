@@ -121,3 +121,11 @@ func byteOf(v frontend.Variable) uint64 {
 	}
 	return v.(uint64)
 }
+
+// splitBytes assigns the low bytes of v, low first.
+func splitBytes(to []frontend.Variable, v uint64) {
+	for i := range to {
+		to[i] = v & 0xff
+		v >>= 8
+	}
+}

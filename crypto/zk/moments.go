@@ -65,7 +65,8 @@ const numMargins = 8
 // its rejected beats that are no pauses. No margin wraps modulo p while the sums have 64 bits.
 //
 // Real intervals meet all conditions, and so do sums of zero. The conditions do not tie D2 to the
-// variance: sums that no intervals have can meet them, too.
+// variance: sums that no intervals have can meet them, too. Even an epoch without a rejected beat
+// may add one pair, with any difference.
 func marginsOf(a arithmetic, added, accepted momentWires, rejected frontend.Variable) [numMargins]margin {
 	n, s1, s2, m, d2 := added.n, added.s1, added.s2, added.m, added.d2
 	time := a.Add(accepted.s1, s1)

@@ -18,7 +18,7 @@ type noise struct {
 
 const (
 	nibbleBits   = 4
-	nibbleValues = 1 << nibbleBits
+	nibbleValues = 1 << nibbleBits // its square is rangeR
 	errorValues  = 2*maxError + 1
 )
 

@@ -10,7 +10,7 @@ type Circuit string
 const (
 	Epoch     Circuit = "epoch"     // state under ComNew = state under ComOld + one epoch of beats
 	Answer4   Circuit = "answer4"   // ciphertext of the sums of 1 to 4 patients
-	Answer16  Circuit = "answer16"  // ciphertext of the sums of 5 to 16 patients
+	Answer16  Circuit = "answer16"  // ciphertext of the sums of 5 to 16 patients, or of the figures of 1 to 16
 	KeyShare  Circuit = "keyshare"  // public part of a sub-key
 	KeySwitch Circuit = "keyswitch" // key-switch share of a server
 )
@@ -90,3 +90,15 @@ const (
 	smudgeLimbBits = 9  // E0 and the quotients of the opened coefficients, in limbs of table 0..511
 	smudgeLimbs    = smudgeBits / smudgeLimbBits
 )
+
+var (
+	negQ  = new(big.Int).Neg(modulusQ)
+	negQT = new(big.Int).Mul(negQ, foldT)
+)
+
+// offset returns Q·r - e, which undoes the shifts of an error by e and of its
+// quotient by r.
+func offset(e, r int64) *big.Int {
+	v := new(big.Int).Mul(modulusQ, big.NewInt(r))
+	return v.Sub(v, big.NewInt(e))
+}

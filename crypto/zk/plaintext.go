@@ -31,7 +31,7 @@ const (
 
 // The values of the plaintext, named as in [State].
 const (
-	valuePatients = iota // with a beat
+	valuePatients = iota // with an accepted beat
 	valueN
 	valueS1
 	valueS2

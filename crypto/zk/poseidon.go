@@ -7,8 +7,8 @@ import (
 	"github.com/consensys/gnark/std/permutation/poseidon2"
 )
 
-// Poseidon2 (ePrint 2023/323) with one permutation of 12 elements: 11 of the state
-// and the capacity element. gnark-crypto's default width is 2.
+// Poseidon2 (ePrint 2023/323) with one permutation of 12 elements; see [commitElements].
+// gnark-crypto's default width is 2.
 const (
 	poseidonWidth   = 12
 	poseidonFull    = 8

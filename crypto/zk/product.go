@@ -71,11 +71,3 @@ func (s spectrum) reduce() (reduced, quotient []fr.Element) {
 	}
 	return reduced, quotient
 }
-
-// negate changes the sign of every element.
-func negate(v []fr.Element) []fr.Element {
-	for i := range v {
-		v[i].Neg(&v[i])
-	}
-	return v
-}

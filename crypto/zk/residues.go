@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"slices"
 )
 
 // check requires n residues, each reduced modulo its prime, so that the
@@ -72,3 +73,5 @@ func (r Residues) negated() Residues {
 	}
 	return out
 }
+
+func (r Residues) copied() Residues { return Residues{slices.Clone(r.Q0), slices.Clone(r.Q1)} }

@@ -56,17 +56,20 @@ type EpochWitness struct {
 	Input EpochInput
 }
 
-// AnswerStatement asserts that the ciphertext is a BFV encryption, under the
-// public key and with short randomness, of the selected sums of the differences
-// of the committed states, in the layout of [Plaintext].
+// AnswerStatement asserts that C1 and the first Opened coefficients of C0 are a BFV encryption,
+// under the public key and with short randomness, of the selected sums of the differences of the
+// committed states, in the layout of [Plaintext]. The legacy circuits prove all of C0.
 //
-// A patient whose window is split by suppression appears once for each
-// remaining stretch.
+// A patient whose window is split by suppression appears once for each remaining stretch. With the
+// patients' figures she may appear only once.
 //
-// The caller must look up Start and End of every stretch, derive Sel from the
-// query, and parse the ciphertext whose digest the ledger holds. For the patients'
-// figures it must also make sure that no other statement of the query has one
-// of these patients.
+// The caller must look up Start and End of every stretch, derive Sel from the query, and parse the
+// ciphertext whose digest the ledger holds. It must see to three more things:
+//
+//   - The sums of all intervals lack the epochs that a legacy circuit has proven, and the rhythm
+//     lacks those of System1. The statement cannot tell that its window has such epochs.
+//   - No other statement of a query for the patients' figures may have one of these patients.
+//   - Those figures may describe fewer patients than the statement names; see figures.go.
 type AnswerStatement struct {
 	Origin     string
 	QueryID    [32]byte
@@ -78,7 +81,7 @@ type AnswerStatement struct {
 	Sel        uint64     // as stat.Selection; System1 knows bits 0 to 15
 	Start, End [][32]byte // commitments, one per pseudonym; genesis: GenesisCommitment
 	Ciphertext [32]byte   // digest
-	C0, C1     Residues   // since System3, C0 has only its first Opened coefficients
+	C0, C1     Residues   // C0 has Opened coefficients, and all of them for a legacy circuit
 	PublicKey  *PublicKey
 }
 
@@ -108,16 +111,15 @@ type KeyShareStatement struct {
 type KeyShareWitness struct{ S, E []int8 }
 
 // KeySwitchStatement asserts that a threshold decryption share is well formed:
-// B = E - A·Sigma, H1 = AQ·V + E' and H0 = (C1·Sigma + BQ·V + E0)[0..K) modulo
-// Q and X^N+1, with |Sigma| <= 4, |E| <= 84, V ternary, |E'| <= 21 and -2^72 <=
-// E0 < 2^72.
+// H1 = AQ·V + E', H0 = (C1·Sigma + BQ·V + E0)[0..K) and B[0..K) = (E - A·Sigma)[0..K)
+// modulo Q and X^N+1, with |Sigma| <= 4, |E| <= 256, V ternary, |E'| <= 21 and
+// -2^72 <= E0 < 2^72. The legacy circuit proves all of B, with |E| <= 84.
 //
 // The caller must recompute B from the accepted sub-keys that this server owns
 // and C1 from the certified ciphertexts, and check the querier's key (AQ, BQ)
 // against the digest in the query.
 //
-// Since System3 the proof covers only the first K coefficients of B, with
-// |E| <= 256. These determine Sigma only if A is the expansion of the common
+// K coefficients of B determine Sigma only if A is the expansion of the common
 // random string, and every sub-key's own proof has been verified. The caller must
 // therefore never take A from a message or a receipt. AQ must be the expansion of
 // a seed, too, or the querier could choose it so that shares cannot be proven.
