@@ -18,6 +18,13 @@ var pinned = map[string]map[Circuit]string{
 		KeyShare:  "1ff8fa05b95a5b96f48581a769547462ce77c2bec1345fb361eb7455f8817d61",
 		KeySwitch: "ed27d54f0cc489c5193b22b367fda88d47c555def1932d198ff8cbfb14c657a5",
 	},
+	System3: {
+		Epoch:     "a5ee14647a95e83807a167ddffbfc7a020e85cbf44f3f0736c8cea75188993e2",
+		Answer4:   "c8977408706c2773f7a52fc084d10199500e36351366f69c565516200303482b",
+		Answer16:  "5bd7a4ff7b05c4285a59183475ada373860d625d1994ac7d6e9aa23e5e4f50f9",
+		KeyShare:  "1ff8fa05b95a5b96f48581a769547462ce77c2bec1345fb361eb7455f8817d61",
+		KeySwitch: "cbc3fbec09ebe4c6801205639dfd1a8b042940bfbb5bb14dd76fb42f6394a512",
+	},
 }
 
 // Pin returns the SHA-256 of the constraints of a circuit of [System], without compiling it.
