@@ -18,6 +18,7 @@ func TestProofConstants(t *testing.T) {
 	must.Equal(t, record.ProofRhythm, zk.System)
 	must.Equal(t, record.EpochProofSize, zk.EpochProofSize)
 	must.Equal(t, record.ProofSize, zk.ProofSize)
+	must.Equal(t, fsm.K, zk.Opened)
 	if fsm.MaxProofPatients != zk.MaxPatients || fsm.MaxProofEpochs != zk.MaxWindow {
 		t.Error("bounds of proofs differ from crypto/zk's")
 	}

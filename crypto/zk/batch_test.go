@@ -174,30 +174,6 @@ func TestBatchOfSeveralCircuits(t *testing.T) {
 		1, 3, 4, 5, 6)
 }
 
-func TestProofsAreBoundToTheirStatement(t *testing.T) {
-	k := toyKeys(t, Epoch)
-	it := provenSample(t, k, Epoch)
-	for name, change := range map[string]func(*EpochStatement){
-		"origin":    func(st *EpochStatement) { st.Origin += "x" },
-		"gateway":   func(st *EpochStatement) { st.Gateway = "gateway/other" },
-		"pseudonym": func(st *EpochStatement) { st.Pseudonym[15] ^= 1 },
-		"epoch":     func(st *EpochStatement) { st.Epoch++ },
-		"ComNew":    func(st *EpochStatement) { st.ComNew = GenesisCommitment() },
-	} {
-		st := it.Statement.(EpochStatement)
-		change(&st)
-		if err := k.Verify(st, it.Proof); err == nil {
-			t.Errorf("%s altered: proof accepted", name)
-		}
-	}
-	other := *k.circuits[Epoch]
-	other.vkHash[0] ^= 1
-	foreign := &Keys{shape: k.shape, circuits: map[Circuit]*circuitKeys{Epoch: &other}}
-	if err := foreign.Verify(it.Statement.(EpochStatement), it.Proof); err == nil {
-		t.Error("proof accepted under another verifying key")
-	}
-}
-
 func BenchmarkBatchToy(b *testing.B) {
 	k := toyKeys(b, KeyShare)
 	all := provenSamples(b, k, KeyShare, 128)
@@ -211,4 +187,16 @@ func BenchmarkBatchToy(b *testing.B) {
 			b.ReportMetric(float64(b.Elapsed().Milliseconds())/float64(b.N*n), "ms/proof")
 		})
 	}
+}
+
+// TestBatchesOfEveryCircuit covers the numbers of public inputs, which differ between the circuits.
+func TestBatchesOfEveryCircuit(t *testing.T) {
+	level.SkipIfQuick(t)
+	forCircuits(t, provenToys, func(t *testing.T, c Circuit, sh shape) {
+		k := toyKeysIn(t, sh, c)
+		items := slices.Repeat(provenSamples(t, k, c, 2), 2)
+		wantBad(t, k, items)
+		items[2] = altered(t, items[2], func(p *groth16.Proof) { p.Krs = shiftedPoint(p.Krs, 1) })
+		wantBad(t, k, items, 2)
+	})
 }

@@ -6,7 +6,7 @@ import "testing"
 // but a new Rho, and then the epoch in which beats return.
 func TestEpochsWithoutBeats(t *testing.T) {
 	for i := range systems {
-		sh := legacyToy.in(1 + i)
+		sh := toyShape.in(1 + i)
 		before := wantEpoch(t, sh, State{}, knownEpoch())
 		s := before
 		for i := range byte(2) {

@@ -24,10 +24,10 @@ func TestProofsDoNotConfirmAGuessedWitness(t *testing.T) {
 	if testing.Short() {
 		t.Skip("makes many proofs")
 	}
-	for _, c := range []Circuit{Epoch, Answer4, KeyShare, KeySwitch} {
-		k, p := toyKeys(t, c), toyOf(t, c).prover
-		st, a := sampleOf(t, c, legacyToy)
-		public, err := st.bind(legacyToy, k.circuits[c].vkHash)
+	forCircuits(t, provenToys, func(t *testing.T, c Circuit, sh shape) {
+		k, p := toyKeysIn(t, sh, c), toyIn(t, c, sh).prover
+		st, a := sampleOf(t, c, sh)
+		public, err := st.bind(sh, k.circuits[c].vkHash)
 		must.OK(t, err)
 		masks := max(1, len(a.masks))
 		var guess *groth16.Proof
@@ -50,7 +50,7 @@ func TestProofsDoNotConfirmAGuessedWitness(t *testing.T) {
 				seen = append(seen, proof)
 			})
 		}
-	}
+	})
 }
 
 // withZeroMasks calls f while the first n random scalars, which a prover uses as masks, are zero.
@@ -114,10 +114,10 @@ func TestBlindFollowsThePaper(t *testing.T) {
 // TestCommitmentsAreMasked solves one witness twice. Commitments are not rerandomised, so each needs a fresh mask of full
 // length. A uniform scalar has fewer than 200 bits once in 2^53 draws.
 func TestCommitmentsAreMasked(t *testing.T) {
-	for _, c := range []Circuit{Epoch, Answer4, KeyShare, KeySwitch} {
-		p, seen := toyOf(t, c).prover, map[fr.Element]bool{}
-		st, a := sampleOf(t, c, legacyToy)
-		public, err := st.bind(legacyToy, toyOf(t, c).keys.vkHash)
+	forCircuits(t, provenToys, func(t *testing.T, c Circuit, sh shape) {
+		p, seen := toyIn(t, c, sh).prover, map[fr.Element]bool{}
+		st, a := sampleOf(t, c, sh)
+		public, err := st.bind(sh, toyIn(t, c, sh).keys.vkHash)
 		must.OK(t, err)
 		for range 2 {
 			inputs, d0, err := p.assign(public, a)
@@ -132,5 +132,5 @@ func TestCommitmentsAreMasked(t *testing.T) {
 				seen[mask] = true
 			}
 		}
-	}
+	})
 }

@@ -31,11 +31,11 @@ func TestOnlyTheAuthorSkipsTheChecks(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			opt := Options{Prove: []Circuit{KeyShare}, CheckedDir: t.TempDir(), BootID: tt.loader}
 			must.OK(t, MarkOwn(opt.CheckedDir, tt.marked, tt.author))
-			_, err := load(dir, hash, legacyToy, pins, opt)
+			_, err := load(dir, hash, toyShape, pins, opt)
 			must.Is(t, err, tt.want)
 
 			opt.BootID = "c" // skipped checks must not have been recorded as passed
-			_, err = load(dir, hash, legacyToy, pins, opt)
+			_, err = load(dir, hash, toyShape, pins, opt)
 			must.Is(t, err, ErrKeys)
 		})
 	}
@@ -55,12 +55,12 @@ func TestOnlyTheAuthorSkipsTheSelfTest(t *testing.T) {
 	must.OK(t, err)
 	opt := Options{Prove: []Circuit{KeyShare}, CheckedDir: t.TempDir(), BootID: "a"}
 	checkedDir(opt.CheckedDir).add(e)
-	_, err = load(dir, hash, legacyToy, pins, opt)
+	_, err = load(dir, hash, toyShape, pins, opt)
 	must.Is(t, err, ErrKeys)
 	must.Contains(t, err.Error(), "self-test")
 
 	must.OK(t, MarkOwn(opt.CheckedDir, hash, "a"))
-	_, err = load(dir, hash, legacyToy, pins, opt)
+	_, err = load(dir, hash, toyShape, pins, opt)
 	must.OK(t, err)
 }
 

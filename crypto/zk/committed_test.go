@@ -1,9 +1,12 @@
 package zk
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/consensys/gnark/constraint"
+
+	"statnet/test/level"
 )
 
 // TestCommittedWiresAreIndependent: the challenge follows from a Pedersen commitment whose base points are
@@ -12,12 +15,16 @@ import (
 // it has seen the challenge. Peeling: a (constraint, side) in which one committed wire is left
 // shows that this one is independent of the rest; take it out and go on.
 func TestCommittedWiresAreIndependent(t *testing.T) {
-	for _, sh := range []shape{legacyToy, fullShape} {
+	shapes := fullShapes
+	if !level.Quick() {
+		shapes = slices.Concat(toyShapes, fullShapes)
+	}
+	for _, sh := range shapes {
 		for _, name := range Circuits() {
 			c := compiledOf(t, name, sh)
 			for round, list := range c.lists {
 				if left := independent(c, list); left != 0 {
-					t.Errorf("n %d, %s, list %d: %d wires may depend on each other", sh.n, name, round, left)
+					t.Errorf("%s, n %d, %s, list %d: %d wires may depend on each other", sh.system(), sh.n, name, round, left)
 				}
 			}
 		}

@@ -77,7 +77,7 @@ func proofFile(dir, arch string, c Circuit) string {
 // everywhere.
 func verifyFile(t *testing.T, k *Keys, file string, c Circuit) {
 	t.Helper()
-	st, _ := sampleOf(t, c, legacyToy)
+	st, _ := sampleOf(t, c, toyShape)
 	if err := k.Verify(st, testkit.Read(t, file)); err != nil {
 		t.Errorf("%s is refused by %s: %v", filepath.Base(file), runtime.GOARCH, err)
 	}
@@ -87,18 +87,18 @@ func verifyFile(t *testing.T, k *Keys, file string, c Circuit) {
 func loadToyKeys(t *testing.T, dir string) *Keys {
 	t.Helper()
 	text := testkit.Read(t, filepath.Join(dir, manifestName))
-	k, err := load(dir, sha256.Sum256(text), legacyToy, toyPins(t), Options{Prove: crossCircuits})
+	k, err := load(dir, sha256.Sum256(text), toyShape, toyPins(t, toyShape), Options{Prove: crossCircuits})
 	must.OK(t, err)
 	return k
 }
 
 // toyPins are the hashes of the circuits in toy size, as this machine compiles
 // them.
-func toyPins(t *testing.T) map[Circuit]string {
+func toyPins(t *testing.T, sh shape) map[Circuit]string {
 	t.Helper()
 	pins := map[Circuit]string{}
 	for _, c := range Circuits() {
-		hash, err := toyCompiled(t, c).hash()
+		hash, err := compiledOf(t, c, sh).hash()
 		must.OK(t, err)
 		pins[c] = hash
 	}
@@ -109,7 +109,7 @@ func toyPins(t *testing.T) map[Circuit]string {
 // KeyShare, because Load checks only the file.
 func writeToyKeys(t *testing.T, dir string, proven ...Circuit) {
 	t.Helper()
-	w, err := newKeyWriter(dir, legacyToy, originInsecure, [32]byte{})
+	w, err := newKeyWriter(dir, toyShape, originInsecure, [32]byte{})
 	must.OK(t, err)
 	for _, c := range Circuits() {
 		keys := KeyShare

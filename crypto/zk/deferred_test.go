@@ -16,11 +16,11 @@ var deferKeyShare = Options{Prove: []Circuit{KeyShare}, DeferTestKeys: true}
 
 func TestDeferredKeysDoNotDependOnTheirFolder(t *testing.T) {
 	dir, hash, pins := toyDir(t, nil)
-	k, err := load(dir, hash, legacyToy, pins, deferKeyShare)
+	k, err := load(dir, hash, toyShape, pins, deferKeyShare)
 	must.OK(t, err)
 	path := filepath.Join(dir, "keyshare.pk")
 	testkit.Write(t, path, testkit.Read(t, path)[1:])
-	if _, err := load(dir, hash, legacyToy, pins, deferKeyShare); !errors.Is(err, ErrKeys) {
+	if _, err := load(dir, hash, toyShape, pins, deferKeyShare); !errors.Is(err, ErrKeys) {
 		t.Errorf("start with a damaged file: error %v, want %v", err, ErrKeys)
 	}
 	must.OK(t, os.RemoveAll(dir))
@@ -36,14 +36,14 @@ func TestKeysOfACeremonyAreNeverDeferred(t *testing.T) {
 		p.Proving = cloneProving(p.Proving)
 		p.Proving.G1.Alpha = bn254.G1Affine{}
 	})
-	k, err := load(dir, hash, legacyToy, pins, deferKeyShare)
+	k, err := load(dir, hash, toyShape, pins, deferKeyShare)
 	must.OK(t, err)
-	st, a := sampleOf(t, KeyShare, legacyToy)
+	st, a := sampleOf(t, KeyShare, toyShape)
 	if proof, err := k.prove(t.Context(), st, a); err == nil {
 		t.Errorf("a wrong test key returned the proof %x", proof)
 	}
 
-	if _, err := load(dir, asCeremony(t, dir), legacyToy, pins, deferKeyShare); !errors.Is(err, ErrKeys) {
+	if _, err := load(dir, asCeremony(t, dir), toyShape, pins, deferKeyShare); !errors.Is(err, ErrKeys) {
 		t.Errorf("start with a wrong key of a ceremony: error %v, want %v", err, ErrKeys)
 	}
 }

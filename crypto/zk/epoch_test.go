@@ -9,6 +9,7 @@ import (
 
 	"statnet/stat"
 	"statnet/test/ecgtest"
+	"statnet/test/level"
 	"statnet/test/testkit"
 )
 
@@ -50,6 +51,14 @@ func wantEpoch(t *testing.T, sh shape, old State, e EpochInput) State {
 	want.Add(epochTotals(old, e))
 	if got := totalsOf(end); got != want {
 		t.Errorf("sums = %+v, want %+v", got, want)
+	}
+	wantAll := old.All
+	if e.All {
+		own := epochTotals(old, e)
+		wantAll = wantAll.plus(Moments{N: own.N, S1: own.S1, S2: own.S2, M: own.M, D2: own.D2}).plus(e.Added)
+	}
+	if end.All != wantAll {
+		t.Errorf("sums of all intervals = %+v, want %+v", end.All, wantAll)
 	}
 	st := EpochStatement{ComOld: old.Commit(), ComNew: end.Commit(), EpochOld: old.Epoch, Epoch: e.Epoch}
 	wantSolved(t, sh, st, epochAttempt(sh, EpochWitness{old, e}))
@@ -106,21 +115,36 @@ func randomEpoch(r *rand.Rand, old State, epoch uint32, most int) EpochInput {
 }
 
 func TestRandomEpochsAgreeWithStat(t *testing.T) {
+	forShapes(t, toyShapes, testRandomEpochsAgreeWithStat)
+}
+
+func testRandomEpochsAgreeWithStat(t *testing.T, sh shape) {
 	r := rand.New(rand.NewPCG(1, 2))
-	for range 8 {
+	for range level.Seeds(8) {
 		var s State
 		epoch := uint32(r.IntN(1 << 23))
 		for range 4 {
 			epoch += 1 + uint32(r.IntN(3))*uint32(r.IntN(1000))
-			s = wantEpoch(t, legacyToy, s, randomEpoch(r, s, epoch, legacyToy.beats))
+			in := randomEpoch(r, s, epoch, sh.beats)
+			if !sh.isLegacy() && int(in.Rejected)-int(in.Pauses) >= 2 {
+				in.Added = prematureBeats(1)
+			}
+			s = wantEpoch(t, sh, s, in)
 		}
 	}
 }
 
+// prematureBeats returns the sums of n pairs of added intervals, of 500 and 1,100 ms.
+func prematureBeats(n uint64) Moments {
+	return Moments{N: 2 * n, S1: n * (500 + 1100), S2: n * (500*500 + 1100*1100), M: n, D2: n * 600 * 600}
+}
+
 func repeat(n int, b Beat) []Beat { return slices.Repeat([]Beat{b}, n) }
 
-func TestEpochsAtTheEdges(t *testing.T) {
-	before := wantEpoch(t, legacyToy, State{}, knownEpoch()) // ends at 1795330209582 with RR 639
+func TestEpochsAtTheEdges(t *testing.T) { forShapes(t, toyShapes, testEpochsAtTheEdges) }
+
+func testEpochsAtTheEdges(t *testing.T, sh shape) {
+	before := wantEpoch(t, sh, State{}, knownEpoch()) // ends at 1795330209582 with RR 639
 	next := uint32(someEpoch + 1)
 	atEnd := func(e EpochInput) EpochInput { // last beat at End-1, by a gap before it
 		room := uint64(epochMillis - 1)
@@ -136,32 +160,34 @@ func TestEpochsAtTheEdges(t *testing.T) {
 		old  State
 		in   EpochInput
 	}{
-		{"no beat", legacyToy, before, EpochInput{Epoch: next, Observed: 300, Rejected: 2047}},
-		{"no beat, epochs skipped", legacyToy, before, EpochInput{Epoch: maxEpoch}},
-		{"no beat from genesis", legacyToy, State{}, EpochInput{Epoch: 1}},
-		{"one beat at the start", legacyToy, before, fits(before, next, 0, Beat{RR: 200})},
-		{"first beat 8 ms early by rounding", legacyToy, State{}, EpochInput{Epoch: 1, Beats: []Beat{{RR: 800, Gap: 300000 - 800 - 8}}}},
-		{"last beat at the last millisecond", legacyToy, State{}, atEnd(fits(State{}, 1, 0, Beat{RR: 800}, Beat{RR: 3000}))},
-		{"neighbour of the last epoch's beat", legacyToy, State{Epoch: 1, N: 1, LastTS: 599900, LastRR: 790}, EpochInput{Epoch: 2, Beats: []Beat{{RR: 800}}}},
-		{"gap of one millisecond breaks the pair", legacyToy, State{}, fits(State{}, 1, 0, Beat{RR: 800}, Beat{RR: 900, Gap: 1})},
-		{"pair of 50 ms", legacyToy, State{}, fits(State{}, 1, 0, Beat{RR: 900}, Beat{RR: 950})},
-		{"pair of 51 ms", legacyToy, State{}, fits(State{}, 1, 0, Beat{RR: 900}, Beat{RR: 951})},
-		{"exactly a sixteenth", legacyToy, State{}, fits(State{}, 1, 0, Beat{RR: 800}, Beat{RR: 750})},
-		{"above a sixteenth", legacyToy, State{}, fits(State{}, 1, 0, Beat{RR: 800}, Beat{RR: 749})},
-		{"largest difference", legacyToy, State{}, fits(State{}, 1, 0, Beat{RR: 200}, Beat{RR: 3000}, Beat{RR: 200})},
-		{"delta at both ends", legacyToy, State{}, EpochInput{Epoch: 1, Delta: 1023, Beats: []Beat{{RR: 800, Gap: 300000}}}},
-		{"delta -1024", legacyToy, State{}, EpochInput{Epoch: 1, Delta: -1024, Beats: []Beat{{RR: 800, Gap: 300000}}}},
-		{"first gap of years", legacyToy, State{}, fits(State{}, maxEpoch, 0, Beat{RR: 800})},
-		{"full toy", legacyToy, before, fits(before, next, 0, repeat(64, Beat{RR: 1000})...)},
-		{"1279 beats", fullShape, State{}, fits(State{}, 1, 0, repeat(1279, Beat{RR: 230})...)},
-		{"1280 beats, 250 a minute", fullShape, State{}, fits(State{}, 1, 0, repeat(1280, Beat{RR: 234})...)},
+		{"no beat", sh, before, EpochInput{Epoch: next, Observed: 300, Rejected: 2047}},
+		{"no beat, epochs skipped", sh, before, EpochInput{Epoch: maxEpoch}},
+		{"no beat from genesis", sh, State{}, EpochInput{Epoch: 1}},
+		{"one beat at the start", sh, before, fits(before, next, 0, Beat{RR: 200})},
+		{"first beat 8 ms early by rounding", sh, State{}, EpochInput{Epoch: 1, Beats: []Beat{{RR: 800, Gap: 300000 - 800 - 8}}}},
+		{"last beat at the last millisecond", sh, State{}, atEnd(fits(State{}, 1, 0, Beat{RR: 800}, Beat{RR: 3000}))},
+		{"neighbour of the last epoch's beat", sh, State{Epoch: 1, N: 1, LastTS: 599900, LastRR: 790}, EpochInput{Epoch: 2, Beats: []Beat{{RR: 800}}}},
+		{"gap of one millisecond breaks the pair", sh, State{}, fits(State{}, 1, 0, Beat{RR: 800}, Beat{RR: 900, Gap: 1})},
+		{"pair of 50 ms", sh, State{}, fits(State{}, 1, 0, Beat{RR: 900}, Beat{RR: 950})},
+		{"pair of 51 ms", sh, State{}, fits(State{}, 1, 0, Beat{RR: 900}, Beat{RR: 951})},
+		{"exactly a sixteenth", sh, State{}, fits(State{}, 1, 0, Beat{RR: 800}, Beat{RR: 750})},
+		{"above a sixteenth", sh, State{}, fits(State{}, 1, 0, Beat{RR: 800}, Beat{RR: 749})},
+		{"largest difference", sh, State{}, fits(State{}, 1, 0, Beat{RR: 200}, Beat{RR: 3000}, Beat{RR: 200})},
+		{"delta at both ends", sh, State{}, EpochInput{Epoch: 1, Delta: 1023, Beats: []Beat{{RR: 800, Gap: 300000}}}},
+		{"delta -1024", sh, State{}, EpochInput{Epoch: 1, Delta: -1024, Beats: []Beat{{RR: 800, Gap: 300000}}}},
+		{"first gap of years", sh, State{}, fits(State{}, maxEpoch, 0, Beat{RR: 800})},
+		{"full toy", sh, before, fits(before, next, 0, repeat(64, Beat{RR: 1000})...)},
+		{"1279 beats", fullShape.in(sh.version), State{}, fits(State{}, 1, 0, repeat(1279, Beat{RR: 230})...)},
+		{"1280 beats, 250 a minute", fullShape.in(sh.version), State{}, fits(State{}, 1, 0, repeat(1280, Beat{RR: 234})...)},
 	} {
 		t.Run(tt.name, func(t *testing.T) { wantEpoch(t, tt.sh, tt.old, tt.in) })
 	}
 }
 
 // TestGapsAtEveryPosition breaks the pair at each place in turn.
-func TestGapsAtEveryPosition(t *testing.T) {
+func TestGapsAtEveryPosition(t *testing.T) { forShapes(t, toyShapes, testGapsAtEveryPosition) }
+
+func testGapsAtEveryPosition(t *testing.T, sh shape) {
 	for i := range 12 {
 		beats := repeat(12, Beat{RR: 700})
 		for j := range beats {
@@ -169,7 +195,7 @@ func TestGapsAtEveryPosition(t *testing.T) {
 		}
 		in := fits(State{}, 1, 0, beats...)
 		in.Beats[i].Gap += maxGap/100 + 1
-		end := wantEpoch(t, legacyToy, State{}, in)
+		end := wantEpoch(t, sh, State{}, in)
 		want := uint64(10)
 		if i == 0 {
 			want = 11
@@ -183,12 +209,19 @@ func TestGapsAtEveryPosition(t *testing.T) {
 // TestRealRecordsAgreeWithStat counts the annotated beats of real records, in
 // epochs of five minutes, from genesis to the end of the record.
 func TestRealRecordsAgreeWithStat(t *testing.T) {
+	forShapes(t, fullShapes, testRealRecordsAgreeWithStat)
+}
+
+func testRealRecordsAgreeWithStat(t *testing.T, sh shape) {
 	for _, record := range []string{"100", "200", "222"} {
 		t.Run(record, func(t *testing.T) {
+			if record != "222" {
+				level.SkipIfQuick(t)
+			}
 			var s State
 			for epoch, beats := range recordBeats(t, record) {
 				in := epochOf(s, uint32(epoch+1), beats)
-				s = wantEpoch(t, fullShape, s, in)
+				s = wantEpoch(t, sh, s, in)
 			}
 			if s.N < 1000 {
 				t.Errorf("%d beats accepted of a record of half an hour", s.N)

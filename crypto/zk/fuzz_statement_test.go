@@ -56,12 +56,12 @@ func (d *draw) spoilSmall(v *[]int8) {
 
 // wantJudged requires that a spoilt statement or witness is refused by one of
 // the package's errors, or gives public inputs.
-func wantJudged(t *testing.T, st Statement, a *attempt, err error) {
+func wantJudged(t *testing.T, sh shape, st Statement, a *attempt, err error) {
 	t.Helper()
 	if err != nil && !errors.Is(err, ErrStatement) && !errors.Is(err, ErrWitness) && !errors.Is(err, ErrTooLarge) && !errors.Is(err, ErrReencrypt) {
 		t.Errorf("prepare proof: unknown error %v", err)
 	}
-	public, bindErr := st.bind(legacyToy, [32]byte{1})
+	public, bindErr := st.bind(sh, [32]byte{1})
 	if bindErr != nil && !errors.Is(bindErr, ErrStatement) {
 		t.Errorf("bind: unknown error %v", bindErr)
 	}
@@ -77,14 +77,25 @@ func wantJudged(t *testing.T, st Statement, a *attempt, err error) {
 // FuzzStatements: nothing that a peer or a damaged store can say makes a
 // statement panic, prover's or verifier's side.
 func FuzzStatements(f *testing.F) {
-	s := newSampler(legacyToy, 51)
-	answer, wa := s.someAnswer(f, 3, 0xffff)
-	share, ws := s.keyShare()
-	sw, wsw := s.keySwitch(2)
+	judge3, judge2 := statementJudge(f, toyShape), statementJudge(f, legacyToy)
 	for i := range byte(24) {
 		f.Add([]byte{i, i + 1, 3, 1, 255, i, 9, 2})
 	}
-	judge := func(t *testing.T, b []byte) {
+	// This seed keeps an answer's window and commitments, so that it reaches the witness.
+	f.Add(append(make([]byte, 19), 3))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		judge3(t, b)
+		judge2(t, b)
+	})
+}
+
+// statementJudge returns a function that spoils a true statement of the shape as its bytes say.
+func statementJudge(f *testing.F, sh shape) func(t *testing.T, b []byte) {
+	s := newSampler(sh, 51)
+	answer, wa := s.someAnswer(f, 3, allTotals(sh))
+	share, ws := s.keyShare()
+	sw, wsw := s.keySwitch(2)
+	return func(t *testing.T, b []byte) {
 		d := &draw{b}
 		switch d.byte() % 3 {
 		case 0:
@@ -94,22 +105,23 @@ func FuzzStatements(f *testing.F) {
 			st.End = append(slices.Clone(st.End), [32]byte{d.byte()})[int(d.byte())%2:][:3]
 			w.End = slices.Clone(w.End)
 			w.End[0].S1 ^= d.uint64()
+			w.End[0].All.S1 ^= d.uint64()
 			for _, r := range []*Residues{&st.C0, &st.C1} {
 				d.spoil(r)
 			}
 			for _, v := range []*[]int8{&w.U, &w.E0, &w.E1} {
 				d.spoilSmall(v)
 			}
-			a, err := answerAttempt(legacyToy, st, w)
-			wantJudged(t, st, a, err)
+			a, err := answerAttempt(sh, st, w)
+			wantJudged(t, sh, st, a, err)
 		case 1:
 			st, w := share, ws
 			d.spoil(&st.A)
 			d.spoil(&st.B)
 			d.spoilSmall(&w.S)
 			d.spoilSmall(&w.E)
-			a, err := keyShareAttempt(legacyToy, st, w)
-			wantJudged(t, st, a, err)
+			a, err := keyShareAttempt(sh, st, w)
+			wantJudged(t, sh, st, a, err)
 		case 2:
 			st, w := sw, wsw
 			for _, r := range []*Residues{&st.A, &st.B, &st.AQ, &st.BQ, &st.C1, &st.H0, &st.H1} {
@@ -117,9 +129,8 @@ func FuzzStatements(f *testing.F) {
 			}
 			d.spoilSmall(&w.Sigma)
 			d.spoilSmall(&w.V)
-			a, err := keySwitchAttempt(legacyToy, st, w)
-			wantJudged(t, st, a, err)
+			a, err := keySwitchAttempt(sh, st, w)
+			wantJudged(t, sh, st, a, err)
 		}
 	}
-	f.Fuzz(judge)
 }

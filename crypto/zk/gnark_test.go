@@ -98,18 +98,21 @@ func TestProverMatchesGnark(t *testing.T) {
 	if testing.Short() {
 		t.Skip("proves every circuit with two provers")
 	}
-	for _, c := range []Circuit{Epoch, Answer4, KeyShare, KeySwitch} {
-		st, a := sampleOf(t, c, legacyToy)
-		wantSameProof(t, toyKeys(t, c), toyOf(t, c).prover, toyOf(t, c).pair.Proving, st, a)
-	}
-	st, a := syntheticEpoch(t, legacyToy, legacyToy.beats, 300)
-	wantSameProof(t, toyKeys(t, Epoch), toyOf(t, Epoch).prover, toyOf(t, Epoch).pair.Proving, st, a)
+	forCircuits(t, provenToys, func(t *testing.T, c Circuit, sh shape) {
+		k, toy := toyKeysIn(t, sh, c), toyIn(t, c, sh)
+		st, a := sampleOf(t, c, sh)
+		wantSameProof(t, k, toy.prover, toy.pair.Proving, st, a)
+		if c == Epoch {
+			st, a = syntheticEpoch(t, sh, sh.beats, 300)
+			wantSameProof(t, k, toy.prover, toy.pair.Proving, st, a)
+		}
+	})
 }
 
-// TestFullSizeProverMatchesGnark covers the circuits of both proof systems.
+// TestFullSizeProverMatchesGnark covers the circuits of all proof systems.
 func TestFullSizeProverMatchesGnark(t *testing.T) {
-	level.SkipUnlessHeavy(t, "runs eight setups of full size")
-	for sh, circuits := range map[shape][]Circuit{fullShape: Circuits(), fullShape.in(1): {Epoch, Answer4, Answer16}} {
+	level.SkipUnlessHeavy(t, "runs twelve setups of full size")
+	for sh, circuits := range distinctCircuits {
 		for _, c := range circuits {
 			pair, err := setup(compiledOf(t, c, sh))
 			must.OK(t, err)
@@ -124,7 +127,9 @@ func TestFullSizeProverMatchesGnark(t *testing.T) {
 }
 
 // TestSolverMatchesGnark changes random inputs: both solvers must then refuse, or find the same wires.
-func TestSolverMatchesGnark(t *testing.T) {
+func TestSolverMatchesGnark(t *testing.T) { forShapes(t, toyShapes, testSolverMatchesGnark) }
+
+func testSolverMatchesGnark(t *testing.T, sh shape) {
 	if testing.Short() {
 		t.Skip("solves every circuit with two solvers")
 	}
@@ -137,9 +142,9 @@ func TestSolverMatchesGnark(t *testing.T) {
 		},
 	}
 	for _, c := range Circuits() {
-		comp := toyCompiled(t, c)
-		st, a := sampleOf(t, c, legacyToy)
-		honest, refused := inputs(t, comp, legacyToy, st, a, someChallenges), 0
+		comp := compiledOf(t, c, sh)
+		st, a := sampleOf(t, c, sh)
+		honest, refused := inputs(t, comp, sh, st, a, someChallenges), 0
 		for round := range 10 {
 			in := slices.Clone(honest)
 			if round > 0 { // x as a query is a division by zero
@@ -170,8 +175,8 @@ func TestSetupMatchesGnark(t *testing.T) {
 	}
 	comp, theirs := toyCompiled(t, KeyShare), KeyPair{Proving: new(groth16.ProvingKey), Verifying: new(groth16.VerifyingKey)}
 	withRandomness(mathrand.NewChaCha8([32]byte{}), func() { must.OK(t, groth16.Setup(comp.r1cs, theirs.Proving, theirs.Verifying)) })
-	k, p := keysOf(t, KeyShare, legacyToy, theirs)
-	st, a := sampleOf(t, KeyShare, legacyToy)
+	k, p := keysOf(t, KeyShare, toyShape, theirs)
+	st, a := sampleOf(t, KeyShare, toyShape)
 	wantSameProof(t, k, p, theirs.Proving, st, a)
 
 	var ours KeyPair

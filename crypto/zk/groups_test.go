@@ -10,7 +10,7 @@ import (
 	"statnet/test/must"
 )
 
-// compileWithout compiles a circuit that lacks one group of constraints.
+// compileWithout compiles the keyshare circuit, or a legacy one, without one group of constraints.
 func compileWithout(t testing.TB, c Circuit, sh shape, g group) *compiled {
 	t.Helper()
 	d := defined(t, c, sh)
@@ -36,24 +36,16 @@ func compileWithout(t testing.TB, c Circuit, sh shape, g group) *compiled {
 	return comp
 }
 
-// cheatShape is the shape in which the cheats of a circuit are made.
-func cheatShape(c Circuit) shape {
-	if c == KeySwitch {
-		return tailShape
-	}
-	return legacyToy
-}
-
-// TestEveryGroupStopsItsCheat: every cheat is refused, and passes as soon as the
-// one group that stops it is gone. So no group can be dropped unnoticed, and no
-// cheat is refused for another reason than it claims.
-func TestEveryGroupStopsItsCheat(t *testing.T) {
+// wantStopped requires that every cheat is refused, and passes as soon as the one group that stops
+// it is gone. So no group can be dropped unnoticed, and no cheat is refused for another reason than
+// it claims.
+func wantStopped(t *testing.T, sh shape, cheats []cheat) {
+	t.Helper()
 	if testing.Short() {
 		t.Skip("compiles a circuit for each group")
 	}
-	for _, ch := range slices.Concat(answerCheats, keyShareCheats, keySwitchCheats) {
+	for _, ch := range cheats {
 		t.Run(string(ch.c)+"/"+ch.name, func(t *testing.T) {
-			sh := cheatShape(ch.c)
 			f := ch.make(t)
 			var opts []solver.Option
 			if f.bend != nil {
@@ -71,18 +63,18 @@ func TestEveryGroupStopsItsCheat(t *testing.T) {
 	}
 }
 
-// TestEveryGroupHasACheat keeps the list complete.
-func TestEveryGroupHasACheat(t *testing.T) {
-	for c, groups := range map[Circuit][]group{
-		Answer4: {groupIdentity, groupTernary, groupLast, groupError, groupQuotient, groupOpening, groupDifference,
-			groupDivision, groupRemainder, groupValues, groupHistogram, groupNibble},
-		KeyShare:  {groupIdentity, groupTernary, groupLast, groupError, groupQuotient},
-		KeySwitch: {groupIdentity, groupTernary, groupLast, groupError, groupErrorB, groupQuotient, groupSigma, groupTop, groupShare},
-	} {
-		for _, g := range groups {
-			if !slices.ContainsFunc(slices.Concat(answerCheats, keyShareCheats, keySwitchCheats), func(ch cheat) bool { return ch.c == c && ch.stops == g }) {
-				t.Errorf("%s: no cheat for group %q", c, g)
-			}
+// wantCheatsFor keeps a list of cheats complete.
+func wantCheatsFor(t *testing.T, cheats []cheat, groups ...group) {
+	t.Helper()
+	for _, g := range groups {
+		if !slices.ContainsFunc(cheats, func(ch cheat) bool { return ch.stops == g }) {
+			t.Errorf("%s: no cheat for group %q", cheats[0].c, g)
 		}
 	}
+}
+
+func TestEveryGroupOfASubKeyStopsItsCheat(t *testing.T) { wantStopped(t, toyShape, keyShareCheats) }
+
+func TestEveryGroupOfASubKeyHasACheat(t *testing.T) {
+	wantCheatsFor(t, keyShareCheats, groupIdentity, groupTernary, groupLast, groupError, groupQuotient)
 }

@@ -95,27 +95,34 @@ func TestSubKeysOfHeAreProvable(t *testing.T) {
 
 func TestCiphertextsOfHeAreProvable(t *testing.T) {
 	net := newHeNetwork(t)
-	st, w := newSampler(fullShape, 9).someAnswer(t, 3, 0xffff)
 	b, a := net.pk.Residues()
 	pk, err := NewPublicKey(Residues(a), Residues(b))
 	must.OK(t, err)
-	st.PublicKey = pk
-	for range 20 { // quotients and errors of every ciphertext, exactly
-		ct, hw, err := net.enc.Encrypt(w.M)
-		must.OK(t, err)
-		c0, c1 := ct.Residues()
-		st.C0, st.C1 = Residues(c0), Residues(c1)
-		w.U, w.E0, w.E1 = hw.U, hw.E0, hw.E1
-		r := st.legacyRemainders(w.U, w.M)
-		for i := range fullShape.n {
-			if r.e0[i].e != small(int64(hw.E0[i])) || r.e1[i].e != small(int64(hw.E1[i])) {
-				t.Fatalf("errors at %d = %v, %v, want %d, %d", i, r.e0[i].e.big(), r.e1[i].e.big(), hw.E0[i], hw.E1[i])
+	forShapes(t, fullShapes, func(t *testing.T, sh shape) {
+		st, w := newSampler(sh, 9).someAnswer(t, 3, allTotals(sh))
+		st.PublicKey = pk
+		var at *attempt
+		var otherC0 Residues
+		for range 10 { // answerAttempt compares the errors that it derives with those of package he
+			ct, hw, err := net.enc.Encrypt(w.M)
+			must.OK(t, err)
+			c0, c1 := ct.Residues()
+			st.C0, otherC0, st.C1 = Residues(c0).head(Opened), Residues(c0), Residues(c1)
+			if sh.isLegacy() {
+				st.C0, otherC0 = otherC0, st.C0
 			}
+			w.U, w.E0, w.E1 = hw.U, hw.E0, hw.E1
+			at, err = answerAttempt(sh, st, w)
+			must.OK(t, err)
 		}
-	}
-	at, err := answerAttempt(fullShape, st, w)
-	must.OK(t, err)
-	wantSolved(t, fullShape, st, at)
+		wantSolved(t, sh, st, at)
+
+		st.C0 = otherC0
+		_, err := answerAttempt(sh, st, w)
+		wantErr(t, err, ErrStatement)
+		_, err = st.bind(sh, [32]byte{})
+		wantErr(t, err, ErrStatement)
+	})
 }
 
 // captured records the inputs that a Decryptor passes to its prover, and refuses to prove.
@@ -137,7 +144,9 @@ type openGate struct{}
 
 func (openGate) Admit(context.Context, he.Decryption, he.Digest) error { return nil }
 
-func TestSharesOfHeAreProvable(t *testing.T) {
+func TestSharesOfHeAreProvable(t *testing.T) { forShapes(t, fullShapes, testSharesOfHeAreProvable) }
+
+func testSharesOfHeAreProvable(t *testing.T, sh shape) {
 	net := newHeNetwork(t)
 	ct, _, err := net.enc.Encrypt(make([]uint16, Opened))
 	must.OK(t, err)
@@ -154,10 +163,10 @@ func TestSharesOfHeAreProvable(t *testing.T) {
 		must.OK(t, err)
 		_, err = p.Share(t.Context(), dec, qk.Public(), func() ([]byte, error) { return ct.Bytes(), nil })
 		must.OK(t, err)
-		a, err := keySwitchAttempt(fullShape, got.st, got.w)
+		a, err := keySwitchAttempt(sh, got.st, got.w)
 		must.OK(t, err)
 		if i == 0 {
-			wantSolved(t, fullShape, got.st, a)
+			wantSolved(t, sh, got.st, a)
 		}
 	}
 }

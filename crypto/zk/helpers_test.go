@@ -1,6 +1,7 @@
 package zk
 
 import (
+	"fmt"
 	"sync"
 	"testing"
 
@@ -14,6 +15,63 @@ var toyShape = shape{version: 3, n: 256, k: 256, beats: 64, block: 15}
 // legacyToy is that size in System2.
 var legacyToy = toyShape.in(2)
 
+// tailShape and legacyTail have unopened coefficients, which the toys have not.
+var (
+	tailShape  = shape{version: 3, n: 256, k: 64, beats: 64, block: 15}
+	legacyTail = tailShape.in(2)
+)
+
+// These are the full sizes of the proof systems, whichever of them new keys have.
+var fullSize1, fullSize2, fullSize3 = fullShape.in(1), fullShape.in(2), fullShape.in(3)
+
+// A test of common behaviour runs on one of these lists. System1 differs from System2 too little to be in them.
+var (
+	toyShapes  = []shape{toyShape, legacyToy}
+	tailShapes = []shape{tailShape, legacyTail}
+	fullShapes = []shape{fullSize3, fullSize2}
+)
+
+// forShapes runs a subtest for each shape.
+func forShapes(t *testing.T, shapes []shape, test func(t *testing.T, sh shape)) {
+	t.Helper()
+	for _, sh := range shapes {
+		t.Run(fmt.Sprintf("system %d, %d of %d opened", sh.version, sh.k, sh.n), func(t *testing.T) { test(t, sh) })
+	}
+}
+
+// distinctCircuits lists the circuits of full size, each with the first of these systems that has it.
+var distinctCircuits = map[shape][]Circuit{
+	fullSize3: Circuits(),
+	fullSize2: {Epoch, Answer4, Answer16, KeySwitch},
+	fullSize1: {Epoch, Answer4, Answer16},
+}
+
+// provenToys lists the toy circuits that get keys. Answer16 is missing, because its setup takes longest.
+var provenToys = []sizedCircuit{
+	{Epoch, toyShape}, {Answer4, toyShape}, {KeyShare, toyShape}, {KeySwitch, toyShape},
+	{Epoch, legacyToy}, {Answer4, legacyToy}, {KeySwitch, legacyToy},
+}
+
+// forCircuits runs a subtest for each circuit.
+func forCircuits(t *testing.T, circuits []sizedCircuit, test func(t *testing.T, c Circuit, sh shape)) {
+	t.Helper()
+	for _, x := range circuits {
+		t.Run(fmt.Sprintf("%s of system %d", x.c, x.sh.version), func(t *testing.T) { test(t, x.c, x.sh) })
+	}
+}
+
+// allTotals returns the selection of every total that the shape's system knows.
+func allTotals(sh shape) uint64 {
+	sel := uint64(0xffff)
+	if sh.countsRhythm() {
+		sel |= selRhythm
+	}
+	if !sh.isLegacy() {
+		sel |= selAll
+	}
+	return sel
+}
+
 // toyCircuit is a circuit of toy size with its keys, also in the form of gnark.
 type toyCircuit struct {
 	keys   *circuitKeys
@@ -24,21 +82,30 @@ type toyCircuit struct {
 // toy holds keys of toy size, made once for each circuit that a test uses.
 var toy = struct {
 	mu       sync.Mutex
-	circuits map[Circuit]*toyCircuit // guarded by mu
-}{circuits: map[Circuit]*toyCircuit{}}
+	circuits map[sizedCircuit]*toyCircuit // guarded by mu
+}{circuits: map[sizedCircuit]*toyCircuit{}}
 
+// toyOf returns a circuit of toyShape.
 func toyOf(t testing.TB, c Circuit) *toyCircuit {
 	t.Helper()
+	return toyIn(t, c, toyShape)
+}
+
+func toyIn(t testing.TB, c Circuit, sh shape) *toyCircuit {
+	t.Helper()
+	if c == KeyShare {
+		sh = sh.in(3) // it is the same in every system
+	}
 	toy.mu.Lock()
 	defer toy.mu.Unlock()
-	if toy.circuits[c] == nil {
-		secret, err := newTrapdoor(toyCompiled(t, c))
+	id := sizedCircuit{c, sh}
+	if toy.circuits[id] == nil {
+		pair, err := setupWithLagrange(compiledOf(t, c, sh))
 		must.OK(t, err)
-		pair := pairFrom(t, toyCompiled(t, c), secret)
-		k, prover := keysOf(t, c, legacyToy, pair)
-		toy.circuits[c] = &toyCircuit{k.circuits[c], prover, pair}
+		k, prover := keysOf(t, c, sh, pair)
+		toy.circuits[id] = &toyCircuit{k.circuits[c], prover, pair}
 	}
-	return toy.circuits[c]
+	return toy.circuits[id]
 }
 
 // pairFrom returns keys with Lagrange points, as a ceremony does.
@@ -49,12 +116,17 @@ func pairFrom(t testing.TB, c *compiled, secret *trapdoor) KeyPair {
 	return pair
 }
 
-// toyKeys returns keys of toy size for some circuits.
+// toyKeys returns keys of toyShape for some circuits.
 func toyKeys(t testing.TB, circuits ...Circuit) *Keys {
 	t.Helper()
-	k := &Keys{shape: legacyToy, circuits: map[Circuit]*circuitKeys{}, insecure: true}
+	return toyKeysIn(t, toyShape, circuits...)
+}
+
+func toyKeysIn(t testing.TB, sh shape, circuits ...Circuit) *Keys {
+	t.Helper()
+	k := &Keys{shape: sh, circuits: map[Circuit]*circuitKeys{}, insecure: true}
 	for _, c := range circuits {
-		k.circuits[c] = toyOf(t, c).keys
+		k.circuits[c] = toyIn(t, c, sh).keys
 	}
 	return k
 }
@@ -72,9 +144,9 @@ func keysOf(t testing.TB, c Circuit, sh shape, pair KeyPair) (*Keys, *proving) {
 	return k, prover
 }
 
-var compiledCache sync.Map // of cacheKey to *compiled
+var compiledCache sync.Map // of sizedCircuit to *compiled
 
-type cacheKey struct {
+type sizedCircuit struct {
 	c  Circuit
 	sh shape
 }
@@ -82,16 +154,16 @@ type cacheKey struct {
 // compiledOf compiles a circuit once in a test binary.
 func compiledOf(t testing.TB, c Circuit, sh shape) *compiled {
 	t.Helper()
-	if got, ok := compiledCache.Load(cacheKey{c, sh}); ok {
+	if got, ok := compiledCache.Load(sizedCircuit{c, sh}); ok {
 		return got.(*compiled)
 	}
 	comp, err := compile(defined(t, c, sh), sh)
 	must.OK(t, err)
-	compiledCache.Store(cacheKey{c, sh}, comp)
+	compiledCache.Store(sizedCircuit{c, sh}, comp)
 	return comp
 }
 
-func toyCompiled(t testing.TB, c Circuit) *compiled { return compiledOf(t, c, legacyToy) }
+func toyCompiled(t testing.TB, c Circuit) *compiled { return compiledOf(t, c, toyShape) }
 
 func defined(t testing.TB, c Circuit, sh shape) definition {
 	t.Helper()

@@ -18,9 +18,9 @@ import (
 )
 
 // checkPair runs the checks of Load on keys of toy size, without the self-test.
-func checkPair(t *testing.T, c Circuit, pair KeyPair) error {
+func checkPair(t *testing.T, c Circuit, sh shape, pair KeyPair) error {
 	t.Helper()
-	p, err := newProving(toyCompiled(t, c), pair.Proving)
+	p, err := newProving(compiledOf(t, c, sh), pair.Proving)
 	must.OK(t, err)
 	return p.checkKey(pair.Proving, pair.Verifying, pair.Lagrange)
 }
@@ -47,11 +47,14 @@ func TestCheckKeyFindsAChangedPoint(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs several setups")
 	}
+	forCircuits(t, provenToys, func(t *testing.T, c Circuit, sh shape) { must.OK(t, checkPair(t, c, sh, toyIn(t, c, sh).pair)) })
+	// Only the second has its divisions in G1.
+	forCircuits(t, []sizedCircuit{{KeyShare, toyShape}, {KeySwitch, toyShape}}, testCheckKeyFindsAChangedPoint)
+}
+
+func testCheckKeyFindsAChangedPoint(t *testing.T, c Circuit, sh shape) {
 	const selective, outside = "would fail for some witnesses", "not in its group"
 	double := func(p *bn254.G2Affine) { p.Double(p) }
-	for _, c := range []Circuit{Epoch, Answer4, KeyShare, KeySwitch} {
-		must.OK(t, checkPair(t, c, toyOf(t, c).pair))
-	}
 	for _, tt := range []struct {
 		name, want    string
 		needsLagrange bool
@@ -71,7 +74,7 @@ func TestCheckKeyFindsAChangedPoint(t *testing.T) {
 		{"hashed inputs", selective, false, func(p *KeyPair) { p.Verifying.PublicAndCommitmentCommitted[0] = nil }},
 		{"mask in A", selective, false, func(p *KeyPair) {
 			p.Proving.G1.A = slices.Clone(p.Proving.G1.A)
-			p.Proving.G1.A[slices.IndexFunc(unmarked(p.Proving.InfinityA), toyCompiled(t, KeyShare).isMask)].SetInfinity()
+			p.Proving.G1.A[slices.IndexFunc(unmarked(p.Proving.InfinityA), compiledOf(t, c, sh).isMask)].SetInfinity()
 		}},
 		{"A off the curve", outside, false, func(p *KeyPair) { changeLast(&p.Proving.G1.A, leaveCurve) }},
 		{"K off the curve", outside, false, func(p *KeyPair) { changeLast(&p.Proving.G1.K, leaveCurve) }},
@@ -81,22 +84,22 @@ func TestCheckKeyFindsAChangedPoint(t *testing.T) {
 		{"B outside G2", outside, false, func(p *KeyPair) { changeLast(&p.Proving.G2.B, leaveG2) }},
 		{"beta outside G2", outside, false, func(p *KeyPair) { leaveG2(&p.Proving.G2.Beta) }},
 	} {
-		pair := toyOf(t, KeyShare).pair
+		pair := toyIn(t, c, sh).pair
 		pair.Proving, pair.Verifying = cloneProving(pair.Proving), cloneVerifying(t, pair.Verifying)
 		tt.change(&pair)
 		if !tt.needsLagrange {
 			pair.Lagrange = nil
 		}
-		if err := checkPair(t, KeyShare, pair); !errors.Is(err, ErrKeys) || !strings.Contains(err.Error(), tt.want) {
+		if err := checkPair(t, c, sh, pair); !errors.Is(err, ErrKeys) || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: checkKey = %v, want %q", tt.name, err, tt.want)
 		}
 	}
 }
 
-// TestFullSizeKeysPassTheChecks covers the circuits of both proof systems.
+// TestFullSizeKeysPassTheChecks covers the circuits of all proof systems.
 func TestFullSizeKeysPassTheChecks(t *testing.T) {
-	level.SkipUnlessLong(t, "runs eight setups of full size")
-	for sh, circuits := range map[shape][]Circuit{fullShape: Circuits(), fullShape.in(1): {Epoch, Answer4, Answer16}} {
+	level.SkipUnlessLong(t, "runs twelve setups of full size")
+	for sh, circuits := range distinctCircuits {
 		for _, c := range circuits {
 			secret, err := newTrapdoor(compiledOf(t, c, sh))
 			must.OK(t, err)
@@ -128,7 +131,7 @@ func TestKeysWithoutLagrangePointsLoadUnlessRequired(t *testing.T) {
 		t.Errorf("released builds would reject the manifest %s", text)
 	}
 	prove := []Circuit{KeyShare}
-	_, err := load(dir, testKeys, legacyToy, pins, Options{Prove: prove, DeferTestKeys: true, RequireLagrange: true})
+	_, err := load(dir, testKeys, toyShape, pins, Options{Prove: prove, DeferTestKeys: true, RequireLagrange: true})
 	must.OK(t, err)
 	hash := asCeremony(t, dir)
 	checked := t.TempDir()
@@ -140,7 +143,7 @@ func TestKeysWithoutLagrangePointsLoadUnlessRequired(t *testing.T) {
 		{Options{RequireLagrange: true}, nil},
 		{Options{Prove: prove, CheckedDir: checked, RequireLagrange: true}, ErrKeys},
 	} {
-		if _, err := load(dir, hash, legacyToy, pins, tt.opt); !errors.Is(err, tt.want) {
+		if _, err := load(dir, hash, toyShape, pins, tt.opt); !errors.Is(err, tt.want) {
 			t.Errorf("load with %+v = %v, want %v", tt.opt, err, tt.want)
 		}
 	}
@@ -150,14 +153,14 @@ func TestLoadRemembersOnlyKeysThatPassed(t *testing.T) {
 	opt := Options{Prove: []Circuit{KeyShare}, RequireLagrange: true, CheckedDir: filepath.Join(t.TempDir(), "checked")}
 	dir, _, pins := toyDir(t, nil)
 	hash := asCeremony(t, dir)
-	_, err := load(dir, hash, legacyToy, pins, opt)
+	_, err := load(dir, hash, toyShape, pins, opt)
 	must.OK(t, err)
 
 	// Only the checks read the Lagrange points, so their absence shows whether the checks run.
 	must.OK(t, os.Remove(filepath.Join(dir, "keyshare.lagrange")))
-	_, err = load(dir, hash, legacyToy, pins, opt)
+	_, err = load(dir, hash, toyShape, pins, opt)
 	must.OK(t, err)
-	if _, err := load(dir, hash, legacyToy, pins, Options{Prove: opt.Prove}); !errors.Is(err, os.ErrNotExist) {
+	if _, err := load(dir, hash, toyShape, pins, Options{Prove: opt.Prove}); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("load without a record = %v, want %v", err, os.ErrNotExist)
 	}
 
@@ -168,7 +171,7 @@ func TestLoadRemembersOnlyKeysThatPassed(t *testing.T) {
 	})
 	hash = asCeremony(t, other)
 	for range 2 {
-		if _, err := load(other, hash, legacyToy, pins, opt); !errors.Is(err, ErrKeys) {
+		if _, err := load(other, hash, toyShape, pins, opt); !errors.Is(err, ErrKeys) {
 			t.Errorf("load of a changed key = %v, want %v", err, ErrKeys)
 		}
 	}
@@ -176,7 +179,7 @@ func TestLoadRemembersOnlyKeysThatPassed(t *testing.T) {
 
 func TestLoadNeedsNoWritableRecord(t *testing.T) {
 	dir, hash, pins := toyDir(t, nil)
-	_, err := load(dir, hash, legacyToy, pins, Options{Prove: []Circuit{KeyShare}, CheckedDir: filepath.Join(dir, manifestName, "checked")})
+	_, err := load(dir, hash, toyShape, pins, Options{Prove: []Circuit{KeyShare}, CheckedDir: filepath.Join(dir, manifestName, "checked")})
 	must.OK(t, err)
 }
 
@@ -191,7 +194,7 @@ func TestFilesListsWhatLoadReads(t *testing.T) {
 		must.OK(t, err)
 		testkit.Write(t, filepath.Join(fetched, f.Name), b)
 	}
-	_, err = load(fetched, hash, legacyToy, pins, Options{Prove: []Circuit{KeyShare}})
+	_, err = load(fetched, hash, toyShape, pins, Options{Prove: []Circuit{KeyShare}})
 	must.OK(t, err)
 }
 

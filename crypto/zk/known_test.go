@@ -1,7 +1,9 @@
 package zk
 
 import (
+	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -98,4 +100,36 @@ func TestKnownChallengeAndDigest(t *testing.T) {
 	wantHex(t, "HTF", c.Marshal(), "0de2343ffce84e79b0bfb959b78d138e1e750620e789efe31b0c0c2da1c974c8")
 	d := statementDigest("statnet/v1/zk/test", []byte{1, 2, 3})
 	wantHex(t, "digest", d.Marshal(), "00e0464df3070ec2de058580eeb0e9611396a905eeac53b95b090a919d35fa1b")
+}
+
+// knownStates returns the state after knownEpoch in each version of the encoding: as it is, with a
+// pause, and with all intervals.
+func knownStates(t testing.TB) [3]State {
+	t.Helper()
+	paused, all := knownEpoch(), knownEpoch()
+	paused.Rhythm, paused.Pauses = true, 1
+	all.Rhythm, all.All, all.Added = true, true, prematureBeats(1)
+	return [3]State{applied(t, State{}, knownEpoch()), applied(t, State{}, paused), applied(t, State{}, all)}
+}
+
+// TestKnownEncodings also shows that states without the sums of all intervals keep their bytes.
+func TestKnownEncodings(t *testing.T) {
+	for i, want := range []string{
+		"8653fb0c1197eb4ccdd776314a61bf660768d5f0c6ad5734d87f2dbc1fdaf0b4",
+		"438eaa58173321594f54f0c8b02353329515dfb79c8205274f4b99ebf85d733d",
+		"fe87a9d6137198d21c4b1f84f9c88b7faca482ba53051d3139e7f76a5935790c",
+	} {
+		sum := sha256.Sum256(knownStates(t)[i].Marshal())
+		wantHex(t, fmt.Sprint("SHA-256 of version ", i+1), sum[:], want)
+	}
+}
+
+// TestKnownSumsOfAllIntervals has one answer that comes from this package: the commitment.
+func TestKnownSumsOfAllIntervals(t *testing.T) {
+	s := knownStates(t)[2]
+	must.Equal(t, s.All, Moments{N: 8, S1: 5979, S2: 4727921, M: 5, D2: 460001})
+	element := s.All.element()
+	wantHex(t, "twelfth element", element.Marshal(), "00000000000704e100000000000500000048247100000000175b000000000008")
+	com := s.Commit()
+	wantHex(t, "Com", com[:], "013a4a5cf07cc3f9bd62e902464dbce60b2b7711d8001a7380ba76c6a1cee561")
 }

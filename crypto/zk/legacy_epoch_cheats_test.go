@@ -438,7 +438,7 @@ func TestEveryRuleOfTheEpochStopsACheat(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			f := newEpochForger(t, 1000, tt.in)
 			tt.forge(f.c)
-			whole := toyCompiled(t, Epoch)
+			whole := compiledOf(t, Epoch, legacyToy)
 			v := f.inputs(whole)
 			if _, err := solve(t, whole, v, someChallenges); err == nil {
 				t.Error("the circuit accepts the cheat")
@@ -462,7 +462,7 @@ func TestForgedCommitmentsAreRefused(t *testing.T) {
 		{"another new commitment", assertAfterPairs(legacyToy, assertNew), 2},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			whole := toyCompiled(t, Epoch)
+			whole := compiledOf(t, Epoch, legacyToy)
 			v := newEpochForger(t, 0, beatsOf(800)).inputs(whole)
 			if _, err := solve(t, whole, v, someChallenges); err != nil {
 				t.Fatalf("honest epoch: %v", err)
@@ -513,7 +513,7 @@ func TestEveryComparisonOfTheRhythmStopsALie(t *testing.T) {
 					t.Fatalf("comparison %d is %d, want %d", i, got, tt.was)
 				}
 				f.c.Rhythm[i], f.lies = 1-tt.was, true
-				whole := toyCompiled(t, Epoch)
+				whole := compiledOf(t, Epoch, legacyToy)
 				if _, err := solve(t, whole, f.inputs(whole), someChallenges); err == nil {
 					t.Error("the circuit accepts the lie")
 				}

@@ -10,7 +10,7 @@ import (
 
 // TestChosenChallengeOfAnEpochIsRefused plays a prover that knows x before the list is fixed, and so
 // can balance any value outside a table with one multiplicity. The sums follow the multiplicities, so
-// even the new commitment opens. See TestChosenChallengesAreRefused.
+// even the new commitment opens. See wantAttacksRefused.
 func TestChosenChallengeOfAnEpochIsRefused(t *testing.T) {
 	x := someChallenges.x
 	negative := *new(fr.Element).SetInt64(-100)
@@ -31,7 +31,7 @@ func TestChosenChallengeOfAnEpochIsRefused(t *testing.T) {
 		}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			f := newForger(t, Epoch)
+			f := newForger(t, Epoch, legacyToy)
 			ef := newEpochForger(t, 1000, tt.in)
 			tt.make(ef.c)
 			ef.inputs(f.p.compiled) // honest multiplicities, as far as there are any

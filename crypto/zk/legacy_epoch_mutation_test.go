@@ -22,7 +22,7 @@ func TestEverySecretInputOfTheEpochMatters(t *testing.T) {
 	if level.Long {
 		step = 1
 	}
-	comp := toyCompiled(t, Epoch)
+	comp := compiledOf(t, Epoch, legacyToy)
 	old := applied(t, State{}, knownEpoch())
 	r := rand.New(rand.NewPCG(3, 4))
 	w := EpochWitness{old, randomEpoch(r, old, someEpoch+1, 40)}
@@ -43,7 +43,7 @@ func TestEverySecretInputOfTheEpochMatters(t *testing.T) {
 // input but the elements of the old state, which the commitment binds. Words that
 // were chosen after the challenge could balance any lookup.
 func TestOldStateIsAllThatIsNotInTheList(t *testing.T) {
-	comp := compiledOf(t, Epoch, fullShape)
+	comp := compiledOf(t, Epoch, fullSize2)
 	listed := map[int]bool{}
 	for _, wire := range comp.lists[0].PrivateCommitted {
 		listed[wire] = true

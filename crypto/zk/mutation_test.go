@@ -2,6 +2,7 @@ package zk
 
 import (
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -36,63 +37,107 @@ var free = []string{"Digest", "Mask0", "Mask1"}
 
 // TestEveryInputIsConstrained changes one input of an honest witness at a time,
 // with the challenges fixed, and requires that some constraint fails. By
-// default it takes the first, the last and two other inputs of every list; in a
+// default it takes the first, the last and a few other inputs of every list; in a
 // long run it takes all of them (some minutes).
 func TestEveryInputIsConstrained(t *testing.T) {
 	if testing.Short() {
 		t.Skip("solves a circuit for each input")
 	}
-	for _, tt := range []struct {
-		c  Circuit
-		sh shape
-	}{{Answer4, legacyToy}, {KeyShare, legacyToy}, {KeySwitch, tailShape}} {
-		t.Run(string(tt.c), func(t *testing.T) {
-			st, a := sampleOf(t, tt.c, tt.sh)
-			c := compiledOf(t, tt.c, tt.sh)
-			honest := inputs(t, c, tt.sh, st, a, someChallenges)
-			names := inputNames(t, tt.c, tt.sh)
-			if len(names) != len(honest) {
-				t.Fatalf("%d names for %d inputs", len(names), len(honest))
-			}
-			for i := range honest {
-				if !level.Long && !representative(names, i) {
-					continue
-				}
-				in := slices.Clone(honest)
-				in[i].Add(&in[i], new(fr.Element).SetOne())
-				_, err := solve(t, c, in, someChallenges)
-				if got, want := err == nil, slices.Contains(free, names[i]); got != want {
-					t.Errorf("%s changed: accepted = %v, want %v", names[i], got, want)
-				}
-			}
-		})
+	circuits := []sizedCircuit{
+		{Epoch, toyShape}, {Answer4, toyShape}, {Answer16, toyShape}, {KeyShare, toyShape}, {KeySwitch, tailShape},
+		{Answer4, legacyToy}, {KeySwitch, legacyTail},
 	}
-}
-
-// representative picks a few inputs of each list.
-func representative(names []string, i int) bool {
-	if i == 0 || i == len(names)-1 || listOf(names[i]) != listOf(names[i-1]) || listOf(names[i]) != listOf(names[i+1]) {
-		return true
-	}
-	return i%97 == 0
-}
-
-// listOf strips the indices off a name.
-func listOf(name string) string { return strings.TrimRight(name, "_0123456789") }
-
-// TestSecretInputsAreCommittedBeforeGamma checks that secret inputs are in list 0, since any other
-// input could be chosen after gamma. States are bound by their commitments, and Mask1 hides list 1.
-func TestSecretInputsAreCommittedBeforeGamma(t *testing.T) {
-	for _, c := range Circuits()[1:] {
-		comp := toyCompiled(t, c)
-		for i, name := range inputNames(t, c, legacyToy) {
-			if i < comp.public {
-				continue
-			}
-			got := slices.Contains(comp.lists[0].PrivateCommitted, i+1)
-			if want := !strings.HasPrefix(name, "St_") && name != "Mask1"; got != want {
-				t.Errorf("%s: %s in list 0 = %v, want %v", c, name, got, want)
+	forCircuits(t, circuits, func(t *testing.T, name Circuit, sh shape) {
+		st, a := busySample(t, name, sh)
+		c := compiledOf(t, name, sh)
+		honest := inputs(t, c, sh, st, a, someChallenges)
+		names := inputNames(t, name, sh)
+		must.Equal(t, len(names), len(honest))
+		for _, i := range inputsToChange(names) {
+			in := slices.Clone(honest)
+			in[i].Add(&in[i], new(fr.Element).SetOne())
+			_, err := solve(t, c, in, someChallenges)
+			if got, want := err == nil, slices.Contains(free, names[i]); got != want {
+				t.Errorf("%s changed: accepted = %v, want %v", names[i], got, want)
 			}
 		}
+	})
+}
+
+// busySample returns a true statement in which every input has an effect. The high part of an
+// unpaired row has none, and neither has the window of a secret's last coefficient if that is 0.
+func busySample(t *testing.T, c Circuit, sh shape) (Statement, *attempt) {
+	t.Helper()
+	s := newSampler(sh, 3)
+	switch c {
+	case Epoch:
+		old := State{Epoch: 1, N: 1, LastTS: 599_900, LastRR: 790}
+		in := EpochInput{Epoch: 2, Observed: 200, Rhythm: true, All: true, Beats: repeat(sh.beats, Beat{RR: 800})}
+		st := EpochStatement{ComOld: old.Commit(), ComNew: applied(t, old, in).Commit(), EpochOld: 1, Epoch: 2}
+		return st, epochAttempt(sh, EpochWitness{old, in})
+	case Answer4, Answer16:
+		st, w := s.someAnswer(t, 4, allTotals(sh))
+		if c == Answer16 {
+			st, w = s.someAnswer(t, MaxPatients, 1|selFigures)
+		}
+		w.U[sh.n-1] = 1
+		reencrypt(t, s, &st, w)
+		a, err := answerAttempt(sh, st, w)
+		must.OK(t, err)
+		return st, a
+	case KeySwitch:
+		st, w := s.keySwitch(2)
+		w.V[sh.n-1], w.Sigma[sh.n-1] = 1, 2
+		setSigma(&st, &w, w.Sigma, s.short(maxError))
+		st.share(w, s.short(maxError), make([]int128, sh.k))
+		a, err := keySwitchAttempt(sh, st, w)
+		must.OK(t, err)
+		return st, a
+	default:
+		return sampleOf(t, c, sh)
 	}
+}
+
+// inputsToChange picks the first and the last input of each list and every 97th, or all in a long run.
+func inputsToChange(names []string) (picked []int) {
+	first, last := map[string]int{}, map[string]int{}
+	for i, name := range names {
+		last[listOf(name)] = i
+	}
+	for i, name := range slices.Backward(names) {
+		first[listOf(name)] = i
+	}
+	for i, name := range names {
+		isEnd := i == first[listOf(name)] || i == last[listOf(name)]
+		if level.Long || isEnd || i%97 == 0 {
+			picked = append(picked, i)
+		}
+	}
+	return picked
+}
+
+var indexInName = regexp.MustCompile(`_\d+`)
+
+// listOf strips the indices off a name.
+func listOf(name string) string { return indexInName.ReplaceAllString(name, "") }
+
+// wantCommittedBeforeGamma requires that the secret inputs are in list 0, since any other input
+// could be chosen after gamma. Those whose names begin with one of the exceptions must not be in it.
+func wantCommittedBeforeGamma(t *testing.T, c Circuit, sh shape, exceptions ...string) {
+	t.Helper()
+	comp := compiledOf(t, c, sh)
+	for i, name := range inputNames(t, c, sh) {
+		if i < comp.public {
+			continue
+		}
+		got := slices.Contains(comp.lists[0].PrivateCommitted, i+1)
+		want := !slices.ContainsFunc(exceptions, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+		if got != want {
+			t.Errorf("%s: %s in list 0 = %v, want %v", c, name, got, want)
+		}
+	}
+}
+
+func TestInputsOfASubKeyAreCommittedBeforeGamma(t *testing.T) {
+	wantCommittedBeforeGamma(t, KeyShare, toyShape, "Mask1") // which hides list 1
 }

@@ -29,15 +29,16 @@ var mostProve = map[Circuit]float64{Epoch: 2.5, Answer4: 5, Answer16: 8, KeyShar
 //	go test -run '^$' -bench Figures -benchtime 1x ./crypto/zk
 func BenchmarkFigures(b *testing.B) {
 	fullKeys(b) // make them once, before any child wants them
+	dir := testkit.KeyCache(b)
 	for range b.N {
 		var all []figure
 		for _, c := range Circuits() {
-			f, one, made := apart(b, "measure", c, "2"), apart(b, "measure", c, "1"), apart(b, "setup", c, "2")
+			f, one, made := apart(b, "measure", dir, c, "2"), apart(b, "measure", dir, c, "1"), apart(b, "setup", dir, c, "2")
 			f.One, f.OneWall = one.Prove, one.ProveWall
 			f.Setup, f.Compile, f.SetupPeakMB = made.Setup, made.Compile, made.SetupPeakMB
 			all = append(all, f)
 		}
-		printFigures(all, testkit.KeyCache(b))
+		printFigures(all, dir)
 		for _, f := range all {
 			b.ReportMetric(f.ratio(), string(f.Circuit)+"-prove/R")
 		}
@@ -68,13 +69,14 @@ var batchSizes = [3]int{1, 16, 128}
 
 func (f figure) ratio() float64 { return float64(f.Prove) / float64(f.R) }
 
-// apart runs TestFigureApart in a child process with the given number of threads and returns its
-// measurements.
-func apart(b *testing.B, what string, c Circuit, threads string) (f figure) {
+// apart runs TestFigureApart in a child process with the given number of threads and the keys in
+// dir, and returns its measurements.
+func apart(b *testing.B, what, dir string, c Circuit, threads string) (f figure) {
 	b.Helper()
 	out := filepath.Join(b.TempDir(), "figure.json")
 	cmd := exec.CommandContext(b.Context(), os.Args[0], "-test.run", "^TestFigureApart$", "-test.timeout", "30m")
-	cmd.Env = append(os.Environ(), "STATNET_FIGURE="+what, "STATNET_FIGURE_CIRCUIT="+string(c), "STATNET_FIGURE_OUT="+out, "GOMAXPROCS="+threads)
+	cmd.Env = append(os.Environ(), "STATNET_FIGURE="+what, "STATNET_FIGURE_KEYS="+dir, "STATNET_FIGURE_CIRCUIT="+string(c),
+		"STATNET_FIGURE_OUT="+out, "GOMAXPROCS="+threads)
 	if text, err := cmd.CombinedOutput(); err != nil {
 		b.Fatalf("measure %s: %v\n%s", c, err, text)
 	}
@@ -84,26 +86,28 @@ func apart(b *testing.B, what string, c Circuit, threads string) (f figure) {
 	return f
 }
 
-// TestFigureApart is the child of BenchmarkFigures; alone it does nothing.
+// TestFigureApart is the child of BenchmarkFigures and BenchmarkSystems; alone it does nothing.
 func TestFigureApart(t *testing.T) {
-	c := Circuit(os.Getenv("STATNET_FIGURE_CIRCUIT"))
+	dir, c := os.Getenv("STATNET_FIGURE_KEYS"), Circuit(os.Getenv("STATNET_FIGURE_CIRCUIT"))
 	var f figure
 	switch os.Getenv("STATNET_FIGURE") {
 	case "measure":
-		f = figureOf(t, c)
+		f = figureOf(t, dir, c)
+	case "prove":
+		f, _, _ = provingOf(t, dir, c)
 	case "setup":
 		f = setupOf(t, c)
 	default:
-		t.Skip("a child of BenchmarkFigures")
+		t.Skip("a child of benchmarks")
 	}
 	text, err := json.Marshal(f)
 	must.OK(t, err)
 	must.OK(t, os.WriteFile(os.Getenv("STATNET_FIGURE_OUT"), text, 0o600))
 }
 
-func figureOf(t *testing.T, c Circuit) figure {
-	dir := testkit.KeyCache(t)
-	hash, err := Insecure(dir, nil)
+// provingOf measures the loading of a circuit's keys and three proofs. It also returns the keys and the last proof.
+func provingOf(t *testing.T, dir string, c Circuit) (figure, *Keys, Item) {
+	_, hash, err := findManifest(filepath.Join(dir, manifestName))
 	must.OK(t, err)
 	k, err := Load(dir, hash, Options{Prove: []Circuit{c}})
 	must.OK(t, err)
@@ -118,6 +122,11 @@ func figureOf(t *testing.T, c Circuit) figure {
 	})
 	slices.Sort(walls)
 	f.ProveWall, f.Proof, f.PeakMB = walls[len(walls)/2], len(it.Proof), peakMB()
+	return f, k, it
+}
+
+func figureOf(t *testing.T, dir string, c Circuit) figure {
+	f, k, it := provingOf(t, dir, c)
 	f.R = reference(t)
 	f.Verify = perCall(t, 20, func() { must.OK(t, k.Verify(it.Statement, it.Proof)) })
 	f.Evaluate = perCall(t, 50, func() { evaluate(t, k, it.Statement) })
@@ -165,7 +174,7 @@ func printFigures(all []figure, dir string) {
 	}
 	fmt.Fprintln(w, "\ncircuit\tconstraints (most)\tevaluate ms\tverify ms, alone / of 16 / of 128\tof 128 / R\tproof B\tpk MB\tvk B")
 	for _, f := range all {
-		row := figures[slices.Index(Circuits(), f.Circuit)]
+		row := circuitSizes[System][slices.Index(Circuits(), f.Circuit)]
 		pk, vk := keySizes(dir, f.Circuit)
 		fmt.Fprintf(w, "%s\t%d (%d)\t%.2f\t%.1f / %.2f / %.2f\t%.4f\t%d\t%.2f\t%d\n", f.Circuit, row.constraints, row.most,
 			ms(f.Evaluate), ms(f.Verify), ms(f.Batch[1]), ms(f.Batch[2]), float64(f.Batch[2])/float64(f.R), f.Proof, pk, vk)

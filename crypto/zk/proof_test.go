@@ -11,6 +11,7 @@ import (
 
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fp"
+	"github.com/consensys/gnark/frontend"
 
 	"statnet/test/must"
 )
@@ -133,10 +134,12 @@ func FuzzProof(f *testing.F) {
 }
 
 // TestErrorsHoldNoWitness: the solver's own errors print values of wires.
-func TestErrorsHoldNoWitness(t *testing.T) {
-	k := toyKeys(t, Epoch)
+func TestErrorsHoldNoWitness(t *testing.T) { forShapes(t, toyShapes, testErrorsHoldNoWitness) }
+
+func testErrorsHoldNoWitness(t *testing.T, sh shape) {
+	k := toyKeysIn(t, sh, Epoch)
 	w := EpochWitness{Input: fits(State{}, 1, 777, Beat{RR: 1234}, Beat{RR: 1357})}
-	w.Input.Rhythm = true
+	w.Input.Rhythm, w.Input.All = true, !sh.isLegacy()
 	end := applied(t, w.Old, w.Input)
 	st := EpochStatement{ComOld: w.Old.Commit(), ComNew: end.Commit(), Epoch: 1}
 	refused := func(name string, err error, want error) {
@@ -164,14 +167,13 @@ func TestErrorsHoldNoWitness(t *testing.T) {
 	_, err = k.ProveEpoch(t.Context(), other, w)
 	refused("another state", err, ErrWitness)
 
-	a := epochAttempt(legacyToy, w)
-	c := a.assigned.(*legacyEpochCircuit)
-	c.RR[1], c.A[1] = 12345, 12345-1234
+	a := epochAttempt(sh, w)
+	*secondDifference(a) = 12345
 	_, err = k.prove(t.Context(), st, a)
 	refused("constraints that do not hold", err, ErrWitness)
 
-	a = epochAttempt(legacyToy, w)
-	a.assigned.(*legacyEpochCircuit).RR[1] = nil
+	a = epochAttempt(sh, w)
+	*secondDifference(a) = nil
 	_, err = k.prove(t.Context(), st, a)
 	refused("input that is missing", err, ErrWitness)
 
@@ -181,4 +183,12 @@ func TestErrorsHoldNoWitness(t *testing.T) {
 	refused("sum too large", err, ErrTooLarge)
 	_, err = ParseState(append([]byte{1}, make([]byte, StateSize-2)...))
 	refused("damaged state", err, ErrEncoding)
+}
+
+// secondDifference points to the input that holds the difference of an epoch's first two intervals.
+func secondDifference(a *attempt) *frontend.Variable {
+	if c, ok := a.assigned.(*legacyEpochCircuit); ok {
+		return &c.A[1]
+	}
+	return &a.assigned.(*epochCircuit).Rows.Diff[1]
 }

@@ -35,33 +35,48 @@ func restate(t testing.TB, s sampler, st *AnswerStatement, w *AnswerWitness) {
 // filled is the polynomial whose every coefficient is v.
 func filled(sh shape, v int8) []int8 { return slices.Repeat([]int8{v}, sh.n) }
 
-func wantAnswer(t testing.TB, st AnswerStatement, w AnswerWitness) {
+func wantAnswer(t testing.TB, sh shape, st AnswerStatement, w AnswerWitness) {
 	t.Helper()
-	a, err := answerAttempt(legacyToy, st, w)
+	a, err := answerAttempt(sh, st, w)
 	must.OK(t, err)
-	wantSolved(t, legacyToy, st, a)
+	wantSolved(t, sh, st, a)
 }
 
 func TestAnswersOfOneToSixteenPatients(t *testing.T) {
+	forShapes(t, toyShapes, testAnswersOfOneToSixteenPatients)
+}
+
+func testAnswersOfOneToSixteenPatients(t *testing.T, sh shape) {
 	for p := 1; p <= MaxPatients; p++ {
-		st, w := newSampler(legacyToy, uint64(p)).someAnswer(t, p, 0xffff)
+		st, w := newSampler(sh, uint64(p)).someAnswer(t, p, allTotals(sh))
 		if got, want := st.circuit() == Answer4, p <= 4; got != want {
 			t.Errorf("%d patients use %s", p, st.circuit())
 		}
-		wantAnswer(t, st, w)
+		wantAnswer(t, sh, st, w)
 	}
 }
 
 // TestEverySelectionBit checks that each selection bit reveals its own values and nothing else.
-func TestEverySelectionBit(t *testing.T) {
-	for _, bit := range []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 20, 21, 43} {
+func TestEverySelectionBit(t *testing.T) { forShapes(t, toyShapes, testEverySelectionBit) }
+
+func testEverySelectionBit(t *testing.T, sh shape) {
+	bits := []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 20, 21, 43}
+	if !sh.isLegacy() {
+		bits = append(bits, 18, 19)
+	}
+	for _, bit := range bits {
 		sel := uint64(1 | 1<<bit)
-		st, w := newSampler(legacyToy, 77).someAnswer(t, 2, sel)
-		wantAnswer(t, st, w)
+		st, w := newSampler(sh, 77).someAnswer(t, 2, sel)
+		wantAnswer(t, sh, st, w)
+		revealed := false
 		for i, v := range w.M {
+			revealed = revealed || v != 0 && coefficientOf(bit, i)
 			if v != 0 && !coefficientOf(bit, i) && !coefficientOf(0, i) {
 				t.Errorf("selection %04x: coefficient %d is not zero", sel, i)
 			}
+		}
+		if isEmptyCell := bit == 20 || bit == 43; revealed == isEmptyCell {
+			t.Errorf("selection %04x: bit %d reveals something = %t", sel, bit, revealed)
 		}
 	}
 }
@@ -75,33 +90,39 @@ func coefficientOf(bit, i int) bool {
 		return i >= 128
 	case 16:
 		return i >= 57 && i < 77
+	case 18:
+		return i >= 77 && i < 101
+	case 19:
+		return i >= 108 && i < 128
 	case 20, 21, 43:
 		return i >= 77+7*(bit-20) && i < 77+7*(bit-20)+5
 	}
 	return i >= 1+4*bit && i < 5+4*bit
 }
 
-func TestWindowsWithoutBeats(t *testing.T) {
-	st, w := newSampler(legacyToy, 5).someAnswer(t, 4, 0xffff)
+func TestWindowsWithoutBeats(t *testing.T) { forShapes(t, toyShapes, testWindowsWithoutBeats) }
+
+func testWindowsWithoutBeats(t *testing.T, sh shape) {
+	st, w := newSampler(sh, 5).someAnswer(t, 4, allTotals(sh))
 	w.End[0] = w.Start[0] // nothing since
 	clear(w.Start[1:3])   // never anything
 	clear(w.End[1:3])
-	restate(t, newSampler(legacyToy, 6), &st, &w)
+	restate(t, newSampler(sh, 6), &st, &w)
 	if w.M[1] != 1 {
 		t.Errorf("patients with beats = %d, want 1", w.M[1])
 	}
-	wantAnswer(t, st, w)
+	wantAnswer(t, sh, st, w)
 }
 
 // TestPartsAddUp splits patients over two parts in every way: sums stay.
 func TestPartsAddUp(t *testing.T) {
-	_, w := newSampler(legacyToy, 8).someAnswer(t, 6, 0xffff)
-	whole, err := Plaintext(0xffff, w.Start, w.End)
+	_, w := newSampler(toyShape, 8).someAnswer(t, 6, allTotals(toyShape))
+	whole, err := Plaintext(allTotals(toyShape), w.Start, w.End)
 	must.OK(t, err)
 	for cut := 1; cut < 6; cut++ {
-		first, err := Plaintext(0xffff, w.Start[:cut], w.End[:cut])
+		first, err := Plaintext(allTotals(toyShape), w.Start[:cut], w.End[:cut])
 		must.OK(t, err)
-		second, err := Plaintext(0xffff&^selFirstPart, w.Start[cut:], w.End[cut:])
+		second, err := Plaintext(allTotals(toyShape)&^selFirstPart, w.Start[cut:], w.End[cut:])
 		must.OK(t, err)
 		if got, want := sumsOf(first, second), sumsOf(whole); !slices.Equal(got, want) {
 			t.Errorf("parts of %d and %d patients: sums %v, want %v", cut, 6-cut, got, want)
@@ -124,6 +145,9 @@ func sumsOf(parts ...[]uint16) []uint64 {
 	for j := range numValues {
 		out = append(out, limbs(1+4*j, 4))
 	}
+	for j := range numMoments {
+		out = append(out, limbs(108+4*j, 4))
+	}
 	for k := range NumBins {
 		out = append(out, limbs(128+2*k, 2))
 	}
@@ -131,16 +155,18 @@ func sumsOf(parts ...[]uint16) []uint64 {
 }
 
 // TestExtremesOfAnAnswer takes all randomness and every limb at its bound.
-func TestExtremesOfAnAnswer(t *testing.T) {
-	s := newSampler(legacyToy, 10)
+func TestExtremesOfAnAnswer(t *testing.T) { forShapes(t, toyShapes, testExtremesOfAnAnswer) }
+
+func testExtremesOfAnAnswer(t *testing.T, sh shape) {
+	s := newSampler(sh, 10)
 	for _, tt := range []struct {
 		name string
 		u, e int8
 	}{{"largest", 1, maxError}, {"smallest", -1, -maxError}, {"zero", 0, 0}} {
-		st, w := s.someAnswer(t, 1, 0xffff)
-		w.U, w.E0, w.E1 = filled(legacyToy, tt.u), filled(legacyToy, tt.e), filled(legacyToy, tt.e)
+		st, w := s.someAnswer(t, 1, allTotals(sh))
+		w.U, w.E0, w.E1 = filled(sh, tt.u), filled(sh, tt.e), filled(sh, tt.e)
 		reencrypt(t, s, &st, w)
-		t.Run(tt.name, func(t *testing.T) { wantAnswer(t, st, w) })
+		t.Run(tt.name, func(t *testing.T) { wantAnswer(t, sh, st, w) })
 	}
 }
 
@@ -154,12 +180,14 @@ func fullState() State {
 	return s
 }
 
-func TestLargestSums(t *testing.T) {
-	s := newSampler(legacyToy, 11)
+func TestLargestSums(t *testing.T) { forShapes(t, toyShapes, testLargestSums) }
+
+func testLargestSums(t *testing.T, sh shape) {
+	s := newSampler(sh, 11)
 	st, w := s.someAnswer(t, 1, 0xffff)
 	w.Start[0], w.End[0] = State{}, fullState()
 	restate(t, s, &st, &w)
-	wantAnswer(t, st, w)
+	wantAnswer(t, sh, st, w)
 
 	for _, tt := range []struct {
 		name string
@@ -181,25 +209,42 @@ func TestLargestSums(t *testing.T) {
 				t.Fatalf("Plaintext: error %v, want %v", err, tt.want)
 			}
 			if w.M = m; err != nil {
-				_, err := answerAttempt(legacyToy, st, w)
+				_, err := answerAttempt(sh, st, w)
 				if !errors.Is(err, tt.want) {
 					t.Errorf("answerAttempt: error %v, want %v", err, tt.want)
 				}
 				return
 			}
 			reencrypt(t, s, &st, w)
-			wantAnswer(t, st, w)
+			wantAnswer(t, sh, st, w)
 		})
 	}
 }
 
+func TestLargestSumsOfAllIntervals(t *testing.T) {
+	s := newSampler(toyShape, 11)
+	st, w := s.someAnswer(t, 1, 0xffff|selAll)
+	w.Start[0], w.End[0] = State{}, fullState()
+	const most = 1<<48 - 1
+	w.End[0].All = Moments{most, most, most, most, most}
+	restate(t, s, &st, &w)
+	wantAnswer(t, toyShape, st, w)
+
+	w.End[0].All.D2++
+	_, err := Plaintext(st.Sel, w.Start, w.End)
+	wantErr(t, err, ErrTooLarge)
+	st.Sel &^= selAll
+	restate(t, s, &st, &w)
+	wantAnswer(t, toyShape, st, w)
+}
+
 func TestSharesOfEveryOwner(t *testing.T) {
-	for _, sh := range []shape{legacyToy, tailShape} {
+	forShapes(t, slices.Concat(toyShapes, tailShapes), func(t *testing.T, sh shape) {
 		for owned := range maxKeys + 1 {
 			st, w := newSampler(sh, uint64(owned)).keySwitch(owned)
-			t.Run(fmt.Sprintf("%d sub-keys, %d opened", owned, sh.k), func(t *testing.T) { wantShare(t, sh, st, w) })
+			t.Run(fmt.Sprintf("%d sub-keys", owned), func(t *testing.T) { wantShare(t, sh, st, w) })
 		}
-	}
+	})
 }
 
 func wantShare(t testing.TB, sh shape, st KeySwitchStatement, w KeySwitchWitness) {
@@ -209,8 +254,10 @@ func wantShare(t testing.TB, sh shape, st KeySwitchStatement, w KeySwitchWitness
 	wantSolved(t, sh, st, a)
 }
 
-func TestExtremesOfAShare(t *testing.T) {
-	s := newSampler(tailShape, 12)
+func TestExtremesOfAShare(t *testing.T) { forShapes(t, tailShapes, testExtremesOfAShare) }
+
+func testExtremesOfAShare(t *testing.T, sh shape) {
+	s := newSampler(sh, 12)
 	for _, tt := range []struct {
 		name   string
 		v, e   int8
@@ -221,16 +268,16 @@ func TestExtremesOfAShare(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			st, w := s.keySwitch(4)
-			w.V = filled(tailShape, tt.v)
-			st.share(w, filled(tailShape, tt.e), slices.Repeat([]int128{tt.smudge}, tailShape.k))
-			wantShare(t, tailShape, st, w)
+			w.V = filled(sh, tt.v)
+			st.share(w, filled(sh, tt.e), slices.Repeat([]int128{tt.smudge}, sh.k))
+			wantShare(t, sh, st, w)
 		})
 	}
 	t.Run("largest sub-keys and errors", func(t *testing.T) {
 		st, w := s.keySwitch(0)
-		setSigma(&st, &w, filled(tailShape, maxKeys), filled(tailShape, maxErrors))
-		st.share(w, make([]int8, tailShape.n), make([]int128, tailShape.k))
-		wantShare(t, tailShape, st, w)
+		setSigma(&st, &w, filled(sh, maxKeys), filled(sh, maxErrors))
+		st.share(w, make([]int8, sh.n), make([]int128, sh.k))
+		wantShare(t, sh, st, w)
 	})
 }
 
@@ -240,32 +287,10 @@ func setSigma(st *KeySwitchStatement, w *KeySwitchWitness, sigma, e []int8) {
 }
 
 func TestExtremesOfASubKey(t *testing.T) {
-	st, w := newSampler(legacyToy, 13).keyShare()
-	w.S, w.E = filled(legacyToy, 1), filled(legacyToy, -maxError)
+	st, w := newSampler(toyShape, 13).keyShare()
+	w.S, w.E = filled(toyShape, 1), filled(toyShape, -maxError)
 	st.B = mulAdd(st.A, negated(w.S), widen(w.E))
-	a, err := keyShareAttempt(legacyToy, st, w)
+	a, err := keyShareAttempt(toyShape, st, w)
 	must.OK(t, err)
-	wantSolved(t, legacyToy, st, a)
-}
-
-// TestCircuitsOfTheFirstRelease: networks go on with their keys until the ledger starts
-// others. States that carry a rhythm open there, too, and those without one here.
-func TestCircuitsOfTheFirstRelease(t *testing.T) {
-	first := legacyToy.in(1)
-	st, w := newSampler(first, 5).someAnswer(t, 2, 0xffff)
-	a, err := answerAttempt(first, st, w)
-	must.OK(t, err)
-	wantSolved(t, first, st, a)
-	wantAnswer(t, st, w)
-
-	s := wantEpoch(t, first, State{}, knownEpoch())
-	next := fits(s, s.Epoch+1, 0, repeat(20, Beat{RR: 800})...)
-	next.Observed = 300
-	s = wantEpoch(t, legacyToy, s, next)
-	if s.Analysable != 1 {
-		t.Errorf("%d analysable epochs after the change of circuits, want 1", s.Analysable)
-	}
-	if _, err := answerAttempt(first, AnswerStatement{Pseudonyms: st.Pseudonyms, Start: st.Start, End: st.End, From: 1, To: 2, Sel: 1 | selRhythm}, w); !errors.Is(err, ErrStatement) {
-		t.Errorf("rhythm asked of the first circuits: %v", err)
-	}
+	wantSolved(t, toyShape, st, a)
 }

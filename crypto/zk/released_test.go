@@ -18,10 +18,10 @@ func TestReleasedLagrangePointsCheckTheirKey(t *testing.T) {
 	}
 	dir := filepath.Join(released.Unpack(t, "../../testdata/released-d0e2723e.tar.gz"), "toy-keys")
 	text := testkit.Read(t, dir, manifestName)
-	_, err := load(dir, sha256.Sum256(text), legacyToy, toyPins(t), Options{Prove: []Circuit{KeyShare}})
+	_, err := load(dir, sha256.Sum256(text), legacyToy, toyPins(t, legacyToy), Options{Prove: []Circuit{KeyShare}})
 	must.OK(t, err)
 
 	testkit.Write(t, filepath.Join(dir, "keyshare.lagrange"), "")
-	_, err = load(dir, sha256.Sum256(text), legacyToy, toyPins(t), Options{Prove: []Circuit{KeyShare}})
+	_, err = load(dir, sha256.Sum256(text), legacyToy, toyPins(t, legacyToy), Options{Prove: []Circuit{KeyShare}})
 	must.Is(t, err, ErrKeys)
 }

@@ -86,6 +86,3 @@ func wantSolved(t testing.TB, sh shape, st Statement, a *attempt) {
 		t.Errorf("%s: %v", st.circuit(), err)
 	}
 }
-
-// tailShape has unopened coefficients, which legacyToy has not.
-var tailShape = shape{version: 1, n: 256, k: 64, beats: 64, block: 15}

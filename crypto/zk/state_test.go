@@ -3,6 +3,8 @@ package zk
 import (
 	"bytes"
 	"errors"
+	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
@@ -38,6 +40,8 @@ func TestApplyRefuses(t *testing.T) {
 		{"delta without a beat", EpochInput{Epoch: 6, Delta: 1}, ErrWitness},
 		{"301 seconds observed", ok(func(e *EpochInput) { e.Observed = 301 }), ErrWitness},
 		{"2048 rejected", ok(func(e *EpochInput) { e.Rejected = 2048 }), ErrWitness},
+		{"added intervals", ok(func(e *EpochInput) { e.All, e.Added = true, prematureBeats(1) }), nil},
+		{"added intervals that are not counted", ok(func(e *EpochInput) { e.Added = prematureBeats(1) }), ErrWitness},
 		{"first beat 8 ms early", ok(func(e *EpochInput) { e.Beats[0].Gap = 50_000 - 800 - 8 }), nil},
 		{"first beat 9 ms early", ok(func(e *EpochInput) { e.Beats[0].Gap = 50_000 - 800 - 9 }), ErrWitness},
 		{"last beat in the last millisecond", ok(func(e *EpochInput) { e.Beats[1].Gap = 299_999 - 800 - 810 }), nil},
@@ -72,7 +76,7 @@ func TestEpochStatementRefuses(t *testing.T) {
 		{"old commitment not below p", EpochStatement{ComOld: modulus, ComNew: com, EpochOld: 1, Epoch: 2}, ErrStatement},
 		{"new commitment not below p", EpochStatement{ComOld: com, ComNew: modulus, EpochOld: 1, Epoch: 2}, ErrStatement},
 	} {
-		if _, err := tt.st.bind(legacyToy, [32]byte{}); !errors.Is(err, tt.want) {
+		if _, err := tt.st.bind(toyShape, [32]byte{}); !errors.Is(err, tt.want) {
 			t.Errorf("%s: bind = %v, want %v", tt.name, err, tt.want)
 		}
 	}
@@ -121,8 +125,9 @@ func TestPlaintextOfNothingIsZero(t *testing.T) {
 }
 
 func FuzzState(f *testing.F) {
-	end := applied(f, State{}, knownEpoch())
-	f.Add(end.Marshal())
+	for _, s := range knownStates(f) {
+		f.Add(s.Marshal())
+	}
 	f.Add(State{}.Marshal())
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -140,20 +145,33 @@ func FuzzState(f *testing.F) {
 }
 
 func TestParseStateRefusesDamage(t *testing.T) {
-	end := applied(t, State{}, knownEpoch())
-	good := end.Marshal()
-	if got, err := ParseState(good); err != nil || got != end {
-		t.Fatalf("round trip = %+v, %v", got, err)
-	}
-	for name, at := range map[string]int{"version": 0, "a bin": 1 + 8*15 + 7, "N": 1 + 8*NumBins + 7, "pairs": 1 + 8*NumBins + 8} {
-		b := append([]byte{}, good...)
-		b[at] ^= 0x40
-		if _, err := ParseState(b); !errors.Is(err, ErrEncoding) {
-			t.Errorf("%s altered: ParseState = %v, want %v", name, err, ErrEncoding)
+	for i, s := range knownStates(t) {
+		version, good := byte(i+1), s.Marshal()
+		if got, err := ParseState(good); err != nil || got != s || good[0] != version {
+			t.Fatalf("round trip of version %d in version %d = %+v, %v", version, good[0], got, err)
 		}
-	}
-	if _, err := ParseState(good[:StateSize-1]); !errors.Is(err, ErrEncoding) {
-		t.Errorf("a byte short: ParseState = %v, want %v", err, ErrEncoding)
+		damaged := map[string][]byte{"a byte short": good[:len(good)-1], "a byte too long": append(bytes.Clone(good), 0)}
+		places := map[string]int{"version": 0, "a bin": 1 + 8*15 + 7, "N": 1 + 8*NumBins + 7, "pairs": 1 + 8*NumBins + 8}
+		for at := StateSize; at < len(good); at += 8 {
+			places[fmt.Sprint("the sum at ", at)] = at
+		}
+		for name, at := range places {
+			damaged[name] = bytes.Clone(good)
+			damaged[name][at] ^= 0x40
+		}
+		for other, size := range map[byte]int{1: StateSize, 2: StateSize + 3*8, 3: StateSize + 8*8} {
+			if other != version {
+				damaged[fmt.Sprint("labelled as version ", other)] = slices.Concat([]byte{other}, good[1:])
+			}
+			if other > version {
+				damaged[fmt.Sprint("padded to version ", other)] = slices.Concat([]byte{other}, good[1:], make([]byte, size-len(good)))
+			}
+		}
+		for name, b := range damaged {
+			if _, err := ParseState(b); !errors.Is(err, ErrEncoding) {
+				t.Errorf("version %d, %s: ParseState = %v, want %v", version, name, err, ErrEncoding)
+			}
+		}
 	}
 }
 
@@ -180,6 +198,37 @@ func TestParseStateRefusesContradictions(t *testing.T) {
 		{"last epoch", func(s *State) { s.Epoch = 1<<24 - 1 }, nil},
 		{"epoch out of range", func(s *State) { s.Epoch = 1 << 24 }, ErrEncoding},
 		{"beats before the first epoch", func(s *State) { s.Epoch = 0 }, ErrEncoding},
+	} {
+		s := end
+		tt.change(&s)
+		if _, err := ParseState(s.Marshal()); !errors.Is(err, tt.want) {
+			t.Errorf("%s: ParseState = %v, want %v", tt.name, err, tt.want)
+		}
+	}
+}
+
+// TestParseStateRefusesImpossibleSumsOfAllIntervals does the same for the fields of version 3.
+func TestParseStateRefusesImpossibleSumsOfAllIntervals(t *testing.T) {
+	end := knownStates(t)[2] // 6 accepted and 2 rejected beats; 8 intervals of 5,979 ms in 5 pairs
+	for _, tt := range []struct {
+		name   string
+		change func(s *State)
+		want   error
+	}{
+		{"more intervals than beats", func(s *State) { s.All.N = 9 }, ErrEncoding},
+		{"counted since a later epoch", func(s *State) { s.All.N = 5 }, nil},
+		{"as many pairs as intervals", func(s *State) { s.All.M = 8 }, nil},
+		{"more pairs than intervals", func(s *State) { s.All.M = 9 }, ErrEncoding},
+		{"shortest intervals", func(s *State) { s.All.S1, s.All.S2 = 8*200, 8*200*200 }, nil},
+		{"intervals too short", func(s *State) { s.All.S1, s.All.S2 = 8*200-1, 8*200*200 }, ErrEncoding},
+		{"longest intervals", func(s *State) { s.All.S1, s.All.S2 = 8*3000, 8*3000*3000 }, nil},
+		{"intervals too long", func(s *State) { s.All.S1, s.All.S2 = 8*3000+1, 8*3000*3000 }, ErrEncoding},
+		{"squares too large", func(s *State) { s.All.S1, s.All.S2 = 8*3000, 8*3000*3000+1 }, ErrEncoding},
+		{"largest differences", func(s *State) { s.All.D2 = 5 * 2800 * 2800 }, nil},
+		{"differences too large", func(s *State) { s.All.D2 = 5*2800*2800 + 1 }, ErrEncoding},
+		{"sums without intervals", func(s *State) { s.All = Moments{S1: 1} }, ErrEncoding},
+		{"a full epoch", func(s *State) { s.Epoch, s.REJ, s.All = 1, 4000, Moments{N: 3327, S1: 3327 * 200} }, nil},
+		{"more than an epoch holds", func(s *State) { s.Epoch, s.REJ, s.All = 1, 4000, Moments{N: 3328, S1: 3328 * 200} }, ErrEncoding},
 	} {
 		s := end
 		tt.change(&s)

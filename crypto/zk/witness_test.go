@@ -16,7 +16,11 @@ func wantErr(t testing.TB, got, want error) {
 }
 
 func TestAnswerRefusesBadWitnesses(t *testing.T) {
-	s := newSampler(legacyToy, 41)
+	forShapes(t, toyShapes, testAnswerRefusesBadWitnesses)
+}
+
+func testAnswerRefusesBadWitnesses(t *testing.T, sh shape) {
+	s := newSampler(sh, 41)
 	st, w := s.someAnswer(t, 3, 0xffff)
 	for name, tt := range map[string]struct {
 		change func(st *AnswerStatement, w *AnswerWitness)
@@ -39,7 +43,9 @@ func TestAnswerRefusesBadWitnesses(t *testing.T) {
 			w.End[2].Rho[9] ^= 1
 		}, ErrWitness},
 		"key of another degree": {func(st *AnswerStatement, _ *AnswerWitness) {
-			st.PublicKey = &PublicKey{b: lifted{st.PublicKey.b.v[1:], true}, a: st.PublicKey.a, spectrum: st.PublicKey.spectrum}
+			key := *st.PublicKey
+			key.b.v = key.b.v[1:]
+			st.PublicKey = &key
 		}, ErrStatement},
 		"ciphertext of another":         {func(st *AnswerStatement, _ *AnswerWitness) { st.C0 = plusOne(st.C0) }, ErrWitness},
 		"residue not reduced":           {func(st *AnswerStatement, _ *AnswerWitness) { st.C1.Q1[0] = q1 }, ErrStatement},
@@ -61,15 +67,17 @@ func TestAnswerRefusesBadWitnesses(t *testing.T) {
 			st.C0, st.C1 = st.C0.clone(), st.C1.clone()
 			w.U, w.E0, w.E1, w.M, w.Start = slices.Clone(w.U), slices.Clone(w.E0), slices.Clone(w.E1), slices.Clone(w.M), slices.Clone(w.Start)
 			tt.change(&st, &w)
-			_, err := answerAttempt(legacyToy, st, w)
+			_, err := answerAttempt(sh, st, w)
 			wantErr(t, err, tt.want)
 		})
 	}
 }
 
 // TestHistogramWindows: patients times epochs, at the bound and one above it.
-func TestHistogramWindows(t *testing.T) {
-	st, _ := newSampler(legacyToy, 42).someAnswer(t, 16, 0xffff)
+func TestHistogramWindows(t *testing.T) { forShapes(t, toyShapes, testHistogramWindows) }
+
+func testHistogramWindows(t *testing.T, sh shape) {
+	st, _ := newSampler(sh, 42).someAnswer(t, 16, 0xffff)
 	st.From = 1
 	for _, tt := range []struct {
 		epochs uint64
@@ -77,22 +85,84 @@ func TestHistogramWindows(t *testing.T) {
 		want   error
 	}{{104857, 0xffff, nil}, {104858, 0xffff, ErrStatement}, {104858, 0x7fff, nil}} {
 		st.To, st.Sel = st.From+tt.epochs, tt.sel
-		wantErr(t, st.check(legacyToy), tt.want)
+		wantErr(t, st.check(sh), tt.want)
 	}
+}
+
+// TestWindowsOfAllIntervals takes patients times epochs at the bound and above it.
+func TestWindowsOfAllIntervals(t *testing.T) {
+	st, _ := newSampler(toyShape, 42).someAnswer(t, MaxPatients, 1)
+	const most = MaxAllEpochs / MaxPatients
+	for _, tt := range []struct {
+		epochs, sel uint64
+		want        error
+	}{{most, 1 | selAll, nil}, {most + 1, 1 | selAll, ErrStatement}, {most + 1, 1, nil}} {
+		st.To, st.Sel = st.From+tt.epochs, tt.sel
+		wantErr(t, st.check(toyShape), tt.want)
+	}
+}
+
+func TestSelectionsThatASystemRefuses(t *testing.T) {
+	st, _ := newSampler(toyShape, 42).someAnswer(t, 2, 1)
+	for _, tt := range []struct {
+		name  string
+		sel   uint64
+		since int // the first version that admits it; 0 if none does
+	}{
+		{"the first sums", 0xffff, 1},
+		{"the rhythm", 1 | selRhythm, 2},
+		{"a profile", someProfile, 2},
+		{"all intervals", 0xffff | selRhythm | selAll, 3},
+		{"the patients' figures", 1 | selFirstPart | selFigures, 3},
+		{"figures beside a pooled sum", 1 | 1<<valueN | selFigures, 0},
+		{"figures beside all intervals", 1 | selAll | selFigures, 0},
+		{"figures beside cells", someProfile | selFigures, 0},
+		{"all intervals beside cells", someProfile | selAll, 0},
+		{"a histogram beside cells", someProfile | selHistogram, 0},
+		{"an unknown bit", 1 | 1<<selBits, 0},
+	} {
+		st.Sel = tt.sel
+		for version := 1; version <= len(systems); version++ {
+			want := ErrStatement
+			if tt.since != 0 && version >= tt.since {
+				want = nil
+			}
+			if err := st.check(toyShape.in(version)); !errors.Is(err, want) {
+				t.Errorf("%s in system %d: error %v, want %v", tt.name, version, err, want)
+			}
+		}
+	}
+	st.Sel, st.Pseudonyms[1] = 1|selFigures, st.Pseudonyms[0]
+	wantErr(t, st.check(toyShape), ErrStatement) // the patient would count twice
+}
+
+// alignedAnswer returns an honest encryption whose first quotient is 128. No dealer and no sampler
+// would draw its key and its u.
+func alignedAnswer(t testing.TB, sh shape) (AnswerStatement, AnswerWitness) {
+	t.Helper()
+	s := newSampler(sh, 25)
+	st, w := s.someAnswer(t, 2, 0xffff)
+	a := s.uniform()
+	b, u := aligned(sh.n, 1)
+	w.U = u
+	var err error
+	st.PublicKey, err = newPublicKey(sh, a, b)
+	must.OK(t, err)
+	st.encrypt(sh, a, b, w)
+	return st, w
 }
 
 // TestQuotientOutOfRange covers a case that an honest encryption meets once in 5·10^12.
 func TestQuotientOutOfRange(t *testing.T) {
-	f := largeQuotient(t)
-	s := newSampler(legacyToy, 25)
-	_, w := s.someAnswer(t, 2, 0xffff)
-	_, w.U = aligned(legacyToy.n, 1)
-	_, err := answerAttempt(legacyToy, f.st.(AnswerStatement), w)
-	wantErr(t, err, ErrReencrypt)
+	forShapes(t, toyShapes, func(t *testing.T, sh shape) {
+		st, w := alignedAnswer(t, sh)
+		_, err := answerAttempt(sh, st, w)
+		wantErr(t, err, ErrReencrypt)
+	})
 }
 
 func TestSubKeyRefusesBadWitnesses(t *testing.T) {
-	st, w := newSampler(legacyToy, 43).keyShare()
+	st, w := newSampler(toyShape, 43).keyShare()
 	for name, tt := range map[string]struct {
 		change func(st *KeyShareStatement, w *KeyShareWitness)
 		want   error
@@ -109,14 +179,18 @@ func TestSubKeyRefusesBadWitnesses(t *testing.T) {
 			st, w := st, w
 			st.B, w.S, w.E = st.B.clone(), slices.Clone(w.S), slices.Clone(w.E)
 			tt.change(&st, &w)
-			_, err := keyShareAttempt(legacyToy, st, w)
+			_, err := keyShareAttempt(toyShape, st, w)
 			wantErr(t, err, tt.want)
 		})
 	}
 }
 
 func TestShareRefusesBadWitnesses(t *testing.T) {
-	st, w := newSampler(tailShape, 44).keySwitch(2)
+	forShapes(t, tailShapes, testShareRefusesBadWitnesses)
+}
+
+func testShareRefusesBadWitnesses(t *testing.T, sh shape) {
+	st, w := newSampler(sh, 44).keySwitch(2)
 	for name, tt := range map[string]struct {
 		change func(st *KeySwitchStatement, w *KeySwitchWitness)
 		want   error
@@ -136,29 +210,37 @@ func TestShareRefusesBadWitnesses(t *testing.T) {
 			st, w := st, w
 			st.H0, st.H1, w.Sigma, w.V = st.H0.clone(), st.H1.clone(), slices.Clone(w.Sigma), slices.Clone(w.V)
 			tt.change(&st, &w)
-			_, err := keySwitchAttempt(tailShape, st, w)
+			_, err := keySwitchAttempt(sh, st, w)
 			wantErr(t, err, tt.want)
 		})
 	}
 }
 
 func TestStatementsRefuseWhatIsNoFieldElement(t *testing.T) {
-	st, _ := newSampler(legacyToy, 45).someAnswer(t, 1, 1)
-	_, err := st.bind(legacyToy, [32]byte{})
+	forShapes(t, toyShapes, testStatementsRefuseWhatIsNoFieldElement)
+}
+
+func testStatementsRefuseWhatIsNoFieldElement(t *testing.T, sh shape) {
+	st, _ := newSampler(sh, 45).someAnswer(t, 1, 1)
+	_, err := st.bind(sh, [32]byte{})
 	wantErr(t, err, nil)
 	for i := range st.End[0] {
 		st.End[0][i] = 0xff
 	}
-	_, err = st.bind(legacyToy, [32]byte{})
+	_, err = st.bind(sh, [32]byte{})
 	wantErr(t, err, ErrStatement)
 }
 
 func TestSeventeenPatientsAreTooMany(t *testing.T) {
-	st, _ := newSampler(legacyToy, 46).someAnswer(t, MaxPatients, 1)
-	wantErr(t, st.check(legacyToy), nil)
+	forShapes(t, toyShapes, testSeventeenPatientsAreTooMany)
+}
+
+func testSeventeenPatientsAreTooMany(t *testing.T, sh shape) {
+	st, _ := newSampler(sh, 46).someAnswer(t, MaxPatients, 1)
+	wantErr(t, st.check(sh), nil)
 	st.Pseudonyms = append(st.Pseudonyms, [16]byte{0xff})
 	st.Start, st.End = append(st.Start, st.Start[0]), append(st.End, st.End[0])
-	wantErr(t, st.check(legacyToy), ErrStatement)
+	wantErr(t, st.check(sh), ErrStatement)
 }
 
 // aligned returns a key of largest coefficients and the signs that add them all
@@ -179,13 +261,19 @@ func TestQuotientsOfKeysOutOfRange(t *testing.T) {
 	st.B = mulAdd(st.A, minus, widen(w.E))
 	_, err := keyShareAttempt(fullShape, st, w)
 	wantErr(t, err, ErrReencrypt)
+}
 
-	sw, wsw := newSampler(legacyToy, 48).keySwitch(0)
-	a, sigma := aligned(legacyToy.n, maxKeys)
+func TestQuotientsOfSharesOutOfRange(t *testing.T) {
+	forShapes(t, toyShapes, testQuotientsOfSharesOutOfRange)
+}
+
+func testQuotientsOfSharesOutOfRange(t *testing.T, sh shape) {
+	sw, wsw := newSampler(sh, 48).keySwitch(0)
+	a, sigma := aligned(sh.n, maxKeys)
 	sw.A = a
-	setSigma(&sw, &wsw, sigma, make([]int8, legacyToy.n))
-	sw.share(wsw, make([]int8, legacyToy.n), make([]int128, legacyToy.k))
-	_, err = keySwitchAttempt(legacyToy, sw, wsw)
+	setSigma(&sw, &wsw, sigma, make([]int8, sh.n))
+	sw.share(wsw, make([]int8, sh.n), make([]int128, sh.k))
+	_, err := keySwitchAttempt(sh, sw, wsw)
 	wantErr(t, err, ErrReencrypt)
 }
 
@@ -204,14 +292,16 @@ func TestFailingProverSaysNothing(t *testing.T) {
 // TestAPatientInTwoPlaces proves an answer that omits epochs 101 and 102 of a patient. The circuit
 // does not know which patient is in a place, so the proof puts the patient's remaining epochs in two
 // places, under the same keys.
-func TestAPatientInTwoPlaces(t *testing.T) {
-	k := toyKeys(t, Answer4)
-	s := newSampler(legacyToy, 9)
-	st, w := s.someAnswer(t, 3, 0xffff)
+func TestAPatientInTwoPlaces(t *testing.T) { forShapes(t, toyShapes, testAPatientInTwoPlaces) }
+
+func testAPatientInTwoPlaces(t *testing.T, sh shape) {
+	k := toyKeysIn(t, sh, Answer4)
+	s := newSampler(sh, 9)
+	st, w := s.someAnswer(t, 3, allTotals(sh))
 	var states []State // of epochs 99 to 103
 	var x State
 	for e := uint32(99); e < 104; e++ {
-		in := EpochInput{Epoch: e, Observed: 150, Rhythm: true}
+		in := EpochInput{Epoch: e, Observed: 150, Rhythm: true, All: !sh.isLegacy()}
 		for range 20 {
 			in.Beats = append(in.Beats, Beat{RR: uint16(600 + s.r.IntN(300))})
 		}
@@ -233,5 +323,27 @@ func TestAPatientInTwoPlaces(t *testing.T) {
 	st.Start[2] = st.Start[1]
 	if err := k.Verify(st, p); err == nil {
 		t.Error("the proof shows another stretch, too")
+	}
+}
+
+// TestProveEpochRefusesAnInputOfAnotherSystem needs no keys: an input that fits gets as far as the
+// missing prover.
+func TestProveEpochRefusesAnInputOfAnotherSystem(t *testing.T) {
+	for _, tt := range []struct {
+		rhythm, all bool
+		fits        int // the version
+	}{{false, false, 1}, {true, false, 2}, {true, true, 3}, {false, true, 0}} {
+		w := EpochWitness{Input: knownEpoch()}
+		w.Input.Rhythm, w.Input.All = tt.rhythm, tt.all
+		st := EpochStatement{ComOld: w.Old.Commit(), ComNew: applied(t, w.Old, w.Input).Commit(), Epoch: w.Input.Epoch}
+		for version := 1; version <= len(systems); version++ {
+			want := ErrWitness
+			if version == tt.fits {
+				want = ErrNoProver
+			}
+			if _, err := toyKeysIn(t, toyShape.in(version)).ProveEpoch(t.Context(), st, w); !errors.Is(err, want) {
+				t.Errorf("%+v in system %d: error %v, want %v", tt, version, err, want)
+			}
+		}
 	}
 }
