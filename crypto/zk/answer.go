@@ -27,7 +27,7 @@ func newPublicKey(sh shape, a, b Residues) (*PublicKey, error) {
 	if err := checkAll(sh.n, named{"a", a}, named{"b", b}); err != nil {
 		return nil, fmt.Errorf("prepare collective key: %w", err)
 	}
-	a, b = a.copied(), b.copied() // they are read later
+	a, b = a.clone(), b.clone() // they are read later
 	return &PublicKey{
 		b: lift(b, true), a: lift(a, true),
 		spectrum: sync.OnceValue(func() spectrum { return transformRaw(fold(b, a, true)) }),

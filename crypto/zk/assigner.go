@@ -19,6 +19,8 @@ func elementOf(v frontend.Variable) (e fr.Element) {
 		return v
 	case int:
 		return *e.SetInt64(int64(v))
+	case uint64:
+		return *e.SetUint64(v)
 	}
 	_, _ = e.SetInterface(v)
 	return e

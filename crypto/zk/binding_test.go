@@ -59,8 +59,6 @@ func testProofsDoNotMove(t *testing.T, sh shape) {
 	}
 }
 
-func (r Residues) clone() Residues { return Residues{slices.Clone(r.Q0), slices.Clone(r.Q1)} }
-
 func TestKeyProofsDoNotMove(t *testing.T) {
 	k := toyKeys(t, KeyShare)
 	s := newSampler(toyShape, 32)

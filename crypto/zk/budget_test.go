@@ -18,6 +18,9 @@ const (
 	mostBatch  = 1.2 / 157
 )
 
+// evaluationFactor is by how much verifying may cost more in System3, whose verifier evaluates windows.
+const evaluationFactor = 1.7
+
 // budgetRounds is how often a circuit is measured before it counts as too dear: a
 // neighbour on the machine takes caches and memory from one of the two figures that
 // are compared, but not again and again.
@@ -51,12 +54,16 @@ func overBudget(t *testing.T, k *Keys, d definition) (over []string) {
 	verify := perCall(t, 10, func() { must.OK(t, k.Verify(it.Statement, it.Proof)) })
 	items := slices.Repeat([]Item{it}, 128)
 	batch := median(t, 3, func() { wantBad(t, k, items) }) / 128
+	factor := 1.0
+	if !k.shape.isLegacy() {
+		factor = evaluationFactor
+	}
 	for _, x := range []struct {
 		what string
 		cost time.Duration
 		most float64
 	}{
-		{"a proof", prove, mostProve[d.name]}, {"verifying one", verify, mostVerify}, {"verifying one of 128", batch, mostBatch},
+		{"a proof", prove, mostProve[d.name]}, {"verifying one", verify, factor * mostVerify}, {"verifying one of 128", batch, factor * mostBatch},
 	} {
 		ratio := float64(x.cost) / float64(r)
 		t.Logf("%-9s %-20s CPU %8.2f ms, R = %.0f ms, ratio %.4f, budget %.4f", d.name, x.what, float64(x.cost)/1e6, float64(r)/1e6, ratio, x.most)

@@ -13,7 +13,7 @@ type definition struct {
 	// rounds is the number of commitments: with 1, x only (gnark's own mask
 	// hides D0); with 2, gamma, then x (our masks Mask0 and Mask1 hide them).
 	rounds int
-	// divisionsInG1 applies [moveDivisionsToG1]. It pays where many divisions have distinct results.
+	// divisionsInG1 applies [moveDivisionsToG1]. The circuits of older systems are pinned without it.
 	divisionsInG1 bool
 	// empty returns the circuit with every slice allocated and nothing assigned.
 	// With two rounds Mask0 and Mask1 are declared last.
@@ -40,7 +40,7 @@ func (sh shape) definitions() []definition {
 		return legacyDefinitions()
 	}
 	return []definition{
-		{name: Epoch, rounds: 1, sample: epochSample,
+		{name: Epoch, rounds: 1, divisionsInG1: true, sample: epochSample,
 			empty: func(sh shape) frontend.Circuit { return newEpochCircuit(sh) }},
 		{name: Answer4, rounds: 2, divisionsInG1: true, sample: answerSample(4),
 			empty: func(sh shape) frontend.Circuit { return newAnswerCircuit(sh, 4) }},

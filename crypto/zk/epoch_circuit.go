@@ -83,6 +83,14 @@ func (e *epochCircuit) Define(api frontend.API) error {
 }
 
 func (e *epochCircuit) inputs(a arithmetic) inputList {
+	r := &e.Rhythm
+	return inputList{
+		checks: append(e.Rows.checks(a), e.byteCheck(a)),
+		others: vars(e.Digest, e.EpochOld, e.Epoch, r.Pairs.Bit, r.Seconds.Bit, r.Share.Bit, r.Ectopy.Bit),
+	}
+}
+
+func (e *epochCircuit) byteCheck(a arithmetic) rangeCheck {
 	t, r := &e.Time, &e.Rhythm
 	numbers := slices.Concat([]number{
 		e.OldRho, e.NewRho, e.Rows.Before, e.Rows.Last,
@@ -90,10 +98,7 @@ func (e *epochCircuit) inputs(a arithmetic) inputList {
 		e.Observed, e.Unobserved, e.Rejected, e.Pauses,
 		r.Pairs.Distance, r.Seconds.Distance, r.Share.Distance, r.Ectopy.Distance,
 	}, e.Added.Sums[:], e.Added.Margins[:])
-	return inputList{
-		checks: append(e.Rows.checks(a), byteCheck(a, e.ByteCounts[:], numbers, e.Rows.lowParts(a), e.Rows.Paired)),
-		others: vars(e.Digest, e.EpochOld, e.Epoch, r.Pairs.Bit, r.Seconds.Bit, r.Share.Bit, r.Ectopy.Bit),
-	}
+	return byteCheck(a, e.ByteCounts[:], numbers, e.Rows.lowParts(a), e.Rows.Paired)
 }
 
 // transition returns the states before and after the epoch, packed as by [State.elements].
@@ -193,6 +198,6 @@ func (e *epochCircuit) assign(old State, in EpochInput) {
 func (e *epochCircuit) complete(g gadgets) packedState {
 	inputList{checks: e.Rows.checks(g)}.count() // the sums follow from these multiplicities
 	_, next := e.transition(g)
-	e.inputs(g).count()
+	inputList{checks: []rangeCheck{e.byteCheck(g)}}.count()
 	return next
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	"github.com/consensys/gnark/constraint/solver"
 	"github.com/consensys/gnark/frontend"
 
@@ -108,6 +109,57 @@ func TestEachGroupHasAnAttack(t *testing.T) {
 	}
 }
 
+// TestChosenChallengesOfAnAttackAreRefused plays a prover that knows x before it commits. It can then
+// balance any lookup with one multiplicity, so that every constraint and the pairing equation hold.
+// Only the verifier's hash stops it.
+func TestChosenChallengesOfAnAttackAreRefused(t *testing.T) {
+	if testing.Short() {
+		t.Skip("forges a proof for each attack")
+	}
+	for name, groups := range map[Circuit][]group{
+		Epoch:     {"bytes", "last interval"}, // the other multiplicities enter the new state
+		Answer4:   {"errors", "quotients", "bytes", "nibbles"},
+		KeySwitch: {"errors", "quotients", "limbs", "top parts"},
+	} {
+		for _, g := range groups {
+			t.Run(string(name)+"/"+string(g), func(t *testing.T) {
+				forged := attacks[name][slices.IndexFunc(attacks[name], func(at attack) bool { return at.stops == g })].forge(t)
+				f, ch := newForger(t, name, toyShape), someChallenges
+				checks := listOfInputs(forged.a.assigned).checks
+				checks[slices.IndexFunc(checks, func(r rangeCheck) bool { return r.group == g })].balance(ch.x)
+				if name == Epoch {
+					ch.gamma = ch.x // its only challenge
+				} else {
+					ch.gamma = f.gamma(forged.st, forged.a)
+				}
+				f.wantChosenRefused(forged.st, inputs(t, f.p.compiled, toyShape, forged.st, forged.a, ch), ch)
+			})
+		}
+	}
+}
+
+func listOfInputs(c frontend.Circuit) inputList {
+	if share, ok := c.(*keySwitchCircuit); ok {
+		return share.inputs()
+	}
+	return c.(interface{ inputs(arithmetic) inputList }).inputs(assigner{})
+}
+
+// balance changes the first multiplicity, so that the check holds at x.
+func (r rangeCheck) balance(x fr.Element) {
+	var a assigner
+	sum := func(weights, at []frontend.Variable) (s frontend.Variable) {
+		s = 0
+		for i := range at {
+			pole := elementOf(a.Sub(x, at[i]))
+			s = a.Add(s, a.Mul(weights[i], *pole.Inverse(&pole)))
+		}
+		return s
+	}
+	missing := a.Sub(sum(r.allWeights(), r.queries), sum(r.counts, r.table))
+	r.counts[0] = a.Add(r.counts[0], a.Mul(missing, a.Sub(x, r.table[0])))
+}
+
 // falsifier assigns auxiliary inputs as the prover does, but falsifies the first gadget of one
 // group. It also notes the sums that follow, so that an attack can encrypt them.
 type falsifier struct {
@@ -199,7 +251,7 @@ func digitOfTwo(secret *ternary, factor int) []solver.Option {
 
 // bumped returns r with d added to coefficient i.
 func bumped(r Residues, i int, d int64) Residues {
-	out := Residues{slices.Clone(r.Q0), slices.Clone(r.Q1)}
+	out := r.clone()
 	out.Q0[i], out.Q1[i] = (out.Q0[i]+small(d).mod(q0))%q0, (out.Q1[i]+small(d).mod(q1))%q1
 	return out
 }

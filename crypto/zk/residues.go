@@ -74,4 +74,4 @@ func (r Residues) negated() Residues {
 	return out
 }
 
-func (r Residues) copied() Residues { return Residues{slices.Clone(r.Q0), slices.Clone(r.Q1)} }
+func (r Residues) clone() Residues { return Residues{slices.Clone(r.Q0), slices.Clone(r.Q1)} }
