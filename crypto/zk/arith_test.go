@@ -286,13 +286,21 @@ func wantBoundsOfRuns(t *testing.T) {
 }
 
 // wantBoundsOfSums recomputes the sizes on which the rows of an epoch, the sums of all intervals and
-// the patients' figures rest.
+// the patients' figures rest. It takes the widths of packed numbers from the circuits.
 func wantBoundsOfSums(t *testing.T) {
 	const beats = (MaxBeats + MaxRejected) * MaxWindow
+	e, slot := newEpochCircuit(toyShape), newAnswerSlot()
+	bitsOf := func(parts ...number) (sum uint64) {
+		for _, part := range parts {
+			sum += uint64(part.bits)
+		}
+		return sum
+	}
+	largest := func(n number) uint64 { return 1<<n.bits - 1 }
 	for what, tt := range map[string]struct{ value, limit uint64 }{
 		"an interval in a pair":   {MaxRR + maxDiff, padding},
 		"the high part":           {mostHigh, padding >> 8},
-		"the last interval":       {1<<newEpochRows(1).Last.bits - 1, padding},
+		"the last interval":       {largest(e.Rows.Last), padding},
 		"all intervals":           {MaxAllEpochs * (MaxBeats + MaxRejected), 1 << momentSlot},
 		"their squares":           {MaxAllEpochs * maxEpochRR * MaxRR, 1 << momentSlot},
 		"their differences":       {MaxAllEpochs * maxDiff * (2*maxEpochRR + MaxRR), 1 << momentSlot},
@@ -302,8 +310,19 @@ func wantBoundsOfSums(t *testing.T) {
 		"the remainder of a root": {beats << (figureBits + 1), 1 << newSlotFigures().SDNN.Remainder.bits},
 		"the distance to the cap": {beats, 1 << newSlotFigures().Capped.Distance.bits},
 		"irregular epochs":        {irregularPart * MaxWindow, 1 << newSlotFigures().Irregular.Distance.bits},
-		"bits of the counts":      {countsEnd, fr.Bits},
+		"bits of the counts":      {bitsOf(slot.Counts[:]...), fr.Bits},
+		"bits of the sums":        {bitsOf(slot.Sums[:]...), fr.Bits},
 		"bits of all intervals":   {numMoments * momentSlot, fr.Bits},
+
+		// No part of the link element may reach the next, or the field's modulus.
+		"the epoch":            {maxEpoch, 1 << lastTSAt},
+		"the old time":         {largest(e.Time.Before), 1 << (lastRRAt - lastTSAt)},
+		"the first gap":        {largest(e.Time.FirstGap), 1 << (lastRRAt - lastTSAt)},
+		"the new time":         {(maxEpoch + 1) * epochMillis, 1 << (lastRRAt - lastTSAt)},
+		"the old interval":     {largest(e.Rows.Before), 1 << (rhoAt - lastRRAt)},
+		"the new interval":     {largest(e.Rows.Last), 1 << (rhoAt - lastRRAt)},
+		"bits of the old link": {rhoAt + bitsOf(e.OldRho), fr.Bits},
+		"bits of the new link": {rhoAt + bitsOf(e.NewRho), fr.Bits},
 	} {
 		if tt.value >= tt.limit {
 			t.Errorf("%s: %d is not below %d", what, tt.value, tt.limit)

@@ -19,6 +19,9 @@ type circuitSize struct {
 }
 
 // circuitSizes lists the circuits of each system. docs/performance.md has the table of [System].
+//
+// No value of most may pass the next power of two. One constraint too many doubles the FFT domain,
+// and with it much of the cost of a proof and of the trusted setup.
 var circuitSizes = map[string][]circuitSize{
 	System2: {
 		{Epoch, 31228, 31800, 5, 14905, 14896, 0},

@@ -85,12 +85,12 @@ func (e *epochCircuit) Define(api frontend.API) error {
 func (e *epochCircuit) inputs(a arithmetic) inputList {
 	r := &e.Rhythm
 	return inputList{
-		checks: append(e.Rows.checks(a), e.byteCheck(a)),
+		checks: append(e.Rows.checks(a), e.checkOfBytes(a)),
 		others: vars(e.Digest, e.EpochOld, e.Epoch, r.Pairs.Bit, r.Seconds.Bit, r.Share.Bit, r.Ectopy.Bit),
 	}
 }
 
-func (e *epochCircuit) byteCheck(a arithmetic) rangeCheck {
+func (e *epochCircuit) checkOfBytes(a arithmetic) rangeCheck {
 	t, r := &e.Time, &e.Rhythm
 	numbers := slices.Concat([]number{
 		e.OldRho, e.NewRho, e.Rows.Before, e.Rows.Last,
@@ -198,6 +198,6 @@ func (e *epochCircuit) assign(old State, in EpochInput) {
 func (e *epochCircuit) complete(g gadgets) packedState {
 	inputList{checks: e.Rows.checks(g)}.count() // the sums follow from these multiplicities
 	_, next := e.transition(g)
-	inputList{checks: []rangeCheck{e.byteCheck(g)}}.count()
+	inputList{checks: []rangeCheck{e.checkOfBytes(g)}}.count()
 	return next
 }

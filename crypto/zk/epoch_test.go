@@ -184,6 +184,40 @@ func testEpochsAtTheEdges(t *testing.T, sh shape) {
 	}
 }
 
+// TestRhythmsAtTheThresholds has an epoch on either side of each comparison that classifies it.
+func TestRhythmsAtTheThresholds(t *testing.T) { forShapes(t, toyShapes, testRhythmsAtTheThresholds) }
+
+func testRhythmsAtTheThresholds(t *testing.T, sh shape) {
+	for _, tt := range []struct {
+		name                  string
+		pairs, irregularPairs int
+		observed, rejected    uint16
+		analysable, irregular uint64
+	}{
+		{"15 pairs", 15, 10, 300, 0, 0, 0},
+		{"16 pairs", 16, 10, 300, 0, 1, 1},
+		{"149 seconds", 20, 10, 149, 0, 0, 0},
+		{"150 seconds", 20, 10, 150, 0, 1, 1},
+		{"a third of the pairs", 18, 6, 300, 0, 1, 0},
+		{"more than a third", 17, 6, 300, 0, 1, 1},
+		{"as much as ectopy explains", 20, 10, 300, 10, 1, 0},
+		{"more than ectopy explains", 20, 10, 300, 9, 1, 1},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			beats := repeat(4, Beat{RR: 800, Gap: 1}) // none of which ends a pair
+			for i := range tt.pairs {
+				changes := min(i+1, tt.irregularPairs)
+				beats = append(beats, Beat{RR: uint16(800 + changes%2*100)})
+			}
+			in := fits(State{}, 1, 0, beats...)
+			in.Observed, in.Rejected = tt.observed, tt.rejected
+			if end := wantEpoch(t, sh, State{}, in); end.Analysable != tt.analysable || end.Irregular != tt.irregular {
+				t.Errorf("analysable = %d and irregular = %d, want %d and %d", end.Analysable, end.Irregular, tt.analysable, tt.irregular)
+			}
+		})
+	}
+}
+
 // TestGapsAtEveryPosition breaks the pair at each place in turn.
 func TestGapsAtEveryPosition(t *testing.T) { forShapes(t, toyShapes, testGapsAtEveryPosition) }
 

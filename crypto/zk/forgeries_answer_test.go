@@ -122,8 +122,14 @@ func answerAttacks() []attack {
 		{"fast time + 1", "values", onePlus(everySum, limbAt(valueFast))},
 		{"a value that is not selected", "values", unselected(everySum, 1<<valueH2)},
 		{"bin + 1", "bins", onePlus(0xffff, binsAt+2*40)},
+		{"fast time from a hidden bin", "bins", answerLie{sel: 1 | selRhythm,
+			before: func(w *AnswerWitness) { w.M[limbAt(valueFast)] += uint16(fastWeight(0)) },
+			after:  func(_ *AnswerStatement, a *answerCircuit) { a.LimbBytes[binsAt-firstLimbAt] = 1 },
+		}.forge},
 		{"a beat in a cell that is in no total", "cells", onePlus(someProfile, cellsAt+cellLimbs)},
 		{"an irregular epoch in a cell that is in no total", "cells", onePlus(someProfile, cellsAt+cellLimbs+6)},
+		{"a beat in the first cell, which alone is open", "cells", onePlus(1|1<<selCells, cellsAt)},
+		{"a beat in the last cell, which alone is open", "cells", onePlus(1|1<<(selBits-1), cellsAt+cellLimbs*(numCells-1))},
 		{"number of all intervals + 1", "all intervals", onePlus(everySum, momentsAt)},
 		{"last limb of all intervals + 1", "all intervals", onePlus(everySum, binsAt-1)},
 		{"a histogram that is not selected", "hidden limbs", unselected(everySum, selHistogram)},
@@ -137,6 +143,14 @@ func answerAttacks() []attack {
 			after: func(_ *AnswerStatement, a *answerCircuit) {
 				i := limbAt(valueS1) - firstLimbAt
 				a.LimbBytes[i], a.LimbNibbles[i] = a.LimbBytes[i].(int)+4096, a.LimbNibbles[i].(int)-16
+			}}.forge},
+		{"a rejected beat more, borrowed from the observed seconds", "bytes", answerLie{sel: 1 | 1<<valueREJ,
+			before: func(w *AnswerWitness) { w.M[limbAt(valueREJ)]++ },
+			after: func(_ *AnswerStatement, a *answerCircuit) {
+				var ar assigner
+				observed, rejected := a.Slots[0].Counts[4], a.Slots[0].Counts[5]
+				rejected.set(ar.Add(rejected.value(ar), 1))
+				overfill(observed, ar.Sub(observed.value(ar), pow2(countSlot)))
 			}}.forge},
 
 		{"a second gateway", "identity", onePlus(everySum, 0)},
@@ -163,6 +177,15 @@ func figureAttacks() []attack {
 		{"a slow heart at the cap", "cap of the heart rate", lie("cap of the heart rate", 0)},
 		{"a patient's rhythm inverted", "irregular patient", lie("irregular patient", 0)},
 		{"an irregular patient counted twice", "bit of a comparison", lie("irregular patient", 1)},
+		{"heart rate + 1, with a negative remainder in a byte", "bytes", answerLie{sel: someFigures,
+			gadget: falsifier{target: "heart rate", by: 1},
+			after: func(_ *AnswerStatement, a *answerCircuit) {
+				var ar assigner
+				w, rate := a.Slots[0].sums(ar), a.Figures[0].Rate
+				remainder := ar.Sub(ar.Mul(rateScale, ar.Add(w.n, w.rej)), ar.Mul(w.obs, rate.Value.value(ar)))
+				rate.Slack.set(ar.Sub(w.obs, remainder, 1))
+				overfill(rate.Remainder, remainder)
+			}}.forge},
 		{"a message behind the figures", "hidden limbs", onePlus(someFigures, figuresEnd)},
 		{"a pooled sum beside the figures", "values", onePlus(someFigures, limbAt(valueN))},
 	}...)

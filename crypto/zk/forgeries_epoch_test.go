@@ -47,7 +47,7 @@ func forgedEpoch(e *epochCircuit, g gadgets) forgedWitness {
 		elements[i] = elementOf(next.Elements[i])
 	}
 	com := commitElements(elements, elementOf(next.All))
-	st := EpochStatement{ComOld: beforeEpoch2.Commit(), ComNew: com.Bytes(), EpochOld: 1, Epoch: 2}
+	st := EpochStatement{ComOld: beforeEpoch2.Commit(), ComNew: com.Bytes(), EpochOld: 1, Epoch: e.Epoch.(uint32)}
 	return forgedWitness{st: st, a: &attempt{assigned: e}}
 }
 
@@ -75,14 +75,6 @@ func epochAttacks() []attack {
 	const p = padding
 	two := rows{rr: list{800, 900}, paired: list{1, 1}, last: 900}
 	none := rows{last: 790}
-	five := rows{rr: slices.Repeat(list{800}, 5), first: 1, last: 800}
-	adds := func(m Moments) func(testing.TB) forgedWitness {
-		return five.with(func(e *epochCircuit) {
-			for i, v := range m.list() {
-				e.Added.Sums[i].set(v)
-			}
-		})
-	}
 	restated := func(change func(*EpochStatement)) func(testing.TB) forgedWitness {
 		return func(t testing.TB) forgedWitness {
 			f := two.with()(t)
@@ -93,7 +85,7 @@ func epochAttacks() []attack {
 	}
 	otherAll := beforeEpoch2
 	otherAll.All.N++
-	return []attack{
+	return slices.Concat([]attack{
 		{"another old state", "old commitment", restated(func(st *EpochStatement) { st.ComOld = State{Epoch: 1}.Commit() })},
 		{"other old sums of all intervals", "old commitment", restated(func(st *EpochStatement) { st.ComOld = otherAll.Commit() })},
 		{"another old epoch", "old commitment", restated(func(st *EpochStatement) { st.EpochOld, st.ComOld = 0, GenesisCommitment() })},
@@ -121,12 +113,9 @@ func epochAttacks() []attack {
 		{"a first pair across a gap", "first pair", rows{rr: list{800}, paired: list{1}, last: 800, first: 1}.with()},
 		{"a first pair left out", "first pair", rows{rr: list{800}, last: 800}.with()},
 		{"a beat after the epoch", "end of the epoch", rows{rr: list{800, 900}, paired: list{1}, last: 900, more: 298_399}.with()},
-		{"a beat before the epoch", "start of the epoch", func(t testing.TB) forgedWitness {
-			f := two.with(func(e *epochCircuit) { e.Epoch = 3 })(t)
-			st := f.st.(EpochStatement)
-			st.Epoch = 3
-			return forgedWitness{st: st, a: f.a}
-		}},
+		// It ends 9 ms before epoch 3. TestEpochsAtTheEdges proves a beat that is 8 ms early.
+		{"a beat 1 ms too early", "start of the epoch",
+			rows{rr: list{800}, last: 800, first: 299_291}.with(func(e *epochCircuit) { e.Epoch = uint32(3) })},
 		{"a delta of 1024 ms", "bytes", two.with(func(e *epochCircuit) { assign(e.Time.Delta.Bytes, list{0, 8}) })},
 
 		{"301 seconds", "observed seconds", two.with(func(e *epochCircuit) { e.Observed.set(301) })},
@@ -140,15 +129,40 @@ func epochAttacks() []attack {
 		{"enough irregular pairs", "share of irregular pairs", falsified("share of irregular pairs", 0)},
 		{"more than ectopy", "irregularity beyond ectopy", falsified("irregularity beyond ectopy", 0)},
 		{"an epoch counted twice", "bit of a comparison", falsified("pairs of an analysable epoch", 1)},
+	}, marginAttacks())
+}
 
-		{"201 of 200 rejected beats", "added intervals are rejected beats", adds(Moments{201, 201 * 800, 201 * 800 * 800, 0, 0})},
-		{"320 s of intervals", "all intervals fit into the epoch", adds(Moments{200, 200 * 1600, 200 * 1600 * 1600, 0, 0})},
-		{"a negative variance", "the added variance is not negative", adds(Moments{2, 1600, 2*800*800 - 1, 0, 0})},
-		{"intervals beyond the range", "added intervals are in range", adds(Moments{2, 3200, 200*200 + 3000*3000 + 1, 0, 0})},
-		{"four pairs of one interval", "an added interval is in two pairs", adds(Moments{1, 800, 800 * 800, 4, 0})},
-		{"more pairs than intervals", "each pair ends in an interval", adds(Moments{10, 8000, 10 * 800 * 800, 16, 0})},
-		{"a difference above 2800 ms", "added differences are in range", adds(Moments{1, 800, 800 * 800, 1, 2800*2800 + 1})},
+// marginAttacks returns two attacks for each margin of the added intervals. One ignores that the
+// margin is negative, and the other hides this in a byte.
+func marginAttacks() (list []attack) {
+	five := rows{rr: slices.Repeat([]int{800}, 5), first: 1, last: 800}
+	for _, tt := range []struct {
+		name  string
+		rule  group
+		added Moments
+	}{
+		{"201 of 200 rejected beats", "added intervals are rejected beats", Moments{201, 201 * 800, 201 * 800 * 800, 0, 0}},
+		{"320 s of intervals", "all intervals fit into the epoch", Moments{200, 200 * 1600, 200 * 1600 * 1600, 0, 0}},
+		{"a negative variance", "the added variance is not negative", Moments{2, 1600, 2*800*800 - 1, 0, 0}},
+		{"intervals beyond the range", "added intervals are in range", Moments{2, 3200, 200*200 + 3000*3000 + 1, 0, 0}},
+		{"four pairs of one interval", "an added interval is in two pairs", Moments{1, 800, 800 * 800, 4, 0}},
+		{"more pairs than intervals", "each pair ends in an interval", Moments{10, 8000, 10 * 800 * 800, 16, 0}},
+		{"a difference above 2800 ms", "added differences are in range", Moments{1, 800, 800 * 800, 1, 2800*2800 + 1}},
 		{"large differences of short intervals", "all differences fit into the epoch",
-			adds(Moments{100, 100 * 200, 100 * 200 * 200, 100, 100 * 2800 * 2800})},
+			Moments{100, 100 * 200, 100 * 200 * 200, 100, 100 * 2800 * 2800}},
+	} {
+		with := func(g gadgets) func(testing.TB) forgedWitness {
+			return func(testing.TB) forgedWitness {
+				e := five.stated(toyShape)
+				for i, v := range tt.added.list() {
+					e.Added.Sums[i].set(v)
+				}
+				return forgedEpoch(e, g)
+			}
+		}
+		list = append(list,
+			attack{tt.name, tt.rule, with(assigner{})},
+			attack{tt.name + ", hidden in a byte", "bytes", with(overfiller{target: tt.rule})})
 	}
+	return list
 }

@@ -236,6 +236,25 @@ func (f *falsifier) round(q quotient, value, remainder, limit frontend.Variable)
 	q.set(value, remainder, limit)
 }
 
+// overfill gives a number any value, by putting all of it into the first byte.
+func overfill(n number, x frontend.Variable) {
+	n.set(0)
+	n.Bytes[0] = x
+}
+
+// overfiller assigns auxiliary inputs as the prover does, but overfills the number of one group.
+type overfiller struct {
+	assigner
+	target group
+}
+
+func (o overfiller) decompose(g group, x frontend.Variable, parts ...number) {
+	o.assigner.decompose(g, x, parts...)
+	if g == o.target {
+		overfill(parts[0], x)
+	}
+}
+
 // digitOfTwo is for a secret that begins with 2, 0, 0, 0, 0. It packs 1, 0, 0, 0, 0, and returns the
 // hint that counts this group twice, so that the identity holds. factor is the secret's place.
 func digitOfTwo(secret *ternary, factor int) []solver.Option {

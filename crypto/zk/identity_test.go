@@ -58,6 +58,23 @@ func TestEdgesReachNoRun(t *testing.T) {
 	}
 }
 
+// TestASubKeyIsProvenInAllCoefficients changes b at both ends, and where the opened coefficients end.
+func TestASubKeyIsProvenInAllCoefficients(t *testing.T) {
+	for _, sh := range identityShapes() {
+		st, w := newSampler(sh, 15).keyShare()
+		a, err := keyShareAttempt(sh, st, w)
+		must.OK(t, err)
+		must.Equal(t, accepts(t, sh, st, a), true)
+		for _, i := range []int{0, sh.k % sh.n, sh.n - 1} {
+			other := st
+			other.B = bumped(st.B, i, 1)
+			if accepts(t, sh, other, a) {
+				t.Errorf("n = %d: coefficient %d of b may change", sh.n, i)
+			}
+		}
+	}
+}
+
 // TestAGroupOutsideTheTableIsNoWitness replaces five zeros of u by a value that is no entry. Its
 // pole has a residue unless the key is zero.
 func TestAGroupOutsideTheTableIsNoWitness(t *testing.T) {

@@ -13,9 +13,3 @@ func TestEveryLegacyGroupHasACheat(t *testing.T) {
 	wantCheatsFor(t, keySwitchCheats, groupIdentity, groupTernary, groupLast, groupError, groupErrorB, groupQuotient, groupSigma,
 		groupTop, groupShare)
 }
-
-func TestLegacyInputsAreCommittedBeforeGamma(t *testing.T) {
-	for _, c := range []Circuit{Answer4, Answer16, KeySwitch} {
-		wantCommittedBeforeGamma(t, c, legacyToy, "Mask1", "St_") // states are bound by their commitments
-	}
-}

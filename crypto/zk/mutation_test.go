@@ -4,7 +4,6 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/consensys/gnark-crypto/ecc"
@@ -120,24 +119,3 @@ var indexInName = regexp.MustCompile(`_\d+`)
 
 // listOf strips the indices off a name.
 func listOf(name string) string { return indexInName.ReplaceAllString(name, "") }
-
-// wantCommittedBeforeGamma requires that the secret inputs are in list 0, since any other input
-// could be chosen after gamma. Those whose names begin with one of the exceptions must not be in it.
-func wantCommittedBeforeGamma(t *testing.T, c Circuit, sh shape, exceptions ...string) {
-	t.Helper()
-	comp := compiledOf(t, c, sh)
-	for i, name := range inputNames(t, c, sh) {
-		if i < comp.public {
-			continue
-		}
-		got := slices.Contains(comp.lists[0].PrivateCommitted, i+1)
-		want := !slices.ContainsFunc(exceptions, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
-		if got != want {
-			t.Errorf("%s: %s in list 0 = %v, want %v", c, name, got, want)
-		}
-	}
-}
-
-func TestInputsOfASubKeyAreCommittedBeforeGamma(t *testing.T) {
-	wantCommittedBeforeGamma(t, KeyShare, toyShape, "Mask1") // which hides list 1
-}

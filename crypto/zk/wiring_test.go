@@ -8,6 +8,7 @@ import (
 
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
+	"github.com/consensys/gnark/constraint"
 	"github.com/consensys/gnark/frontend"
 
 	"statnet/test/level"
@@ -18,10 +19,11 @@ import (
 var onlyOpened = regexp.MustCompile(`^(Old_\d+|OldAll|Slots_\d+_(Start|End)_\w+|St_\d+_\d+)$`)
 
 // TestEveryCircuitIsWiredSoundly checks what every circuit must satisfy, whatever it proves. Each
-// secret input is in a constraint, and is fixed before the first challenge. The committed wires
-// are independent, and the checks of keys find the masks.
+// secret input is in a constraint, and is fixed before the first challenge, since a forger could
+// otherwise choose it afterwards. The weights are fixed before the second. The committed wires are
+// independent, and the checks of keys find the masks.
 func TestEveryCircuitIsWiredSoundly(t *testing.T) {
-	shapes := []shape{toyShape}
+	shapes := slices.Clone(toyShapes)
 	if !level.Quick() {
 		shapes = append(shapes, fullShape.in(1), fullShape.in(2), fullShape.in(3))
 	}
@@ -44,7 +46,7 @@ func wantSoundWiring(t *testing.T, c *compiled) {
 		for _, wire := range list.PrivateCommitted {
 			round[wire] = i + 1
 		}
-		must.Equal(t, independent(c, list), 0)
+		must.Equal(t, dependentWires(c, list), 0)
 	}
 	for i, input := range c.r1cs.Secret {
 		wire, want := c.public+1+i, 1
@@ -64,6 +66,87 @@ func wantSoundWiring(t *testing.T, c *compiled) {
 			t.Fatalf("isMask(%s) = %v", input, !isMask)
 		}
 	}
+	weights := weightWires(c)
+	must.Equal(t, len(weights) > 0, len(c.lists) == 2)
+	for i, wire := range weights {
+		if round[wire] != 2 {
+			t.Fatalf("weight %d is committed to in round %d, want 2", i, round[wire])
+		}
+	}
+}
+
+// weightWires returns the outputs of the hints that compute the weights of a lookup.
+func weightWires(c *compiled) (wires []int) {
+	for _, packed := range c.r1cs.Instructions {
+		blueprint, isHint := c.r1cs.Blueprints[packed.BlueprintID].(constraint.BlueprintHint)
+		if !isHint {
+			continue
+		}
+		var hint constraint.HintMapping
+		blueprint.DecompressHint(&hint, packed.Unpack(&c.r1cs.System))
+		if hint.HintID != weightsID && hint.HintID != blockWeightsID {
+			continue
+		}
+		for wire := hint.OutputRange.Start; wire < hint.OutputRange.End; wire++ {
+			wires = append(wires, int(wire))
+		}
+	}
+	return wires
+}
+
+// dependentWires returns the number of committed wires that may depend on each other.
+//
+// A challenge follows from a Pedersen commitment whose base points are
+// (beta·A_j + alpha·B_j + C_j)(tau)/gamma of the committed wires j. It binds each single wire only
+// if these are linearly independent. Otherwise a prover shifts value between wires after it has seen
+// the challenge. A wire that is alone on one side of a constraint is independent of the rest, so the
+// function removes it and goes on.
+func dependentWires(c *compiled, list constraint.Groth16Commitment) int {
+	in := map[int]bool{}
+	for _, w := range list.PrivateCommitted {
+		in[w] = true
+	}
+	type place struct{ at, side int }
+	rows := map[place]map[int]bool{}
+	places := map[int][]place{}
+	it := c.r1cs.GetR1CIterator()
+	for at, r := 0, it.Next(); r != nil; at, r = at+1, it.Next() {
+		for side, l := range []constraint.LinearExpression{r.L, r.R, r.O} {
+			for _, term := range l {
+				w := int(term.VID)
+				if !in[w] || term.CID == constraint.CoeffIdZero {
+					continue
+				}
+				p := place{at, side}
+				if rows[p] == nil {
+					rows[p] = map[int]bool{}
+				}
+				rows[p][w] = true
+				places[w] = append(places[w], p)
+			}
+		}
+	}
+	var queue []place
+	for p, ws := range rows {
+		if len(ws) == 1 {
+			queue = append(queue, p)
+		}
+	}
+	left := len(in)
+	for len(queue) > 0 {
+		p := queue[0]
+		queue = queue[1:]
+		for w := range rows[p] { // one, or none any more
+			left--
+			for _, q := range places[w] {
+				delete(rows[q], w)
+				if len(rows[q]) == 1 {
+					queue = append(queue, q)
+				}
+			}
+		}
+	}
+	return left
 }
 
 // TestChallengesHashTheStatement pins the public inputs that the first challenge hashes. The others
