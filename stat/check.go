@@ -41,7 +41,39 @@ func (s *Sums) check() error {
 			return fmt.Errorf("%s: %w", r.text, ErrImpossible)
 		}
 	}
+	if s.Sel.AllIntervals() {
+		if err := s.checkAll(); err != nil {
+			return err
+		}
+	}
 	return s.checkBins()
+}
+
+// checkAll refuses sums of all intervals that the epoch circuit would not allow. They must include
+// the accepted ones, so a gateway that has not counted them cannot go unnoticed.
+func (s *Sums) checkAll() error {
+	const maxDiff = MaxRR - MinRR
+	all := s.All
+	if all.N < s.N || all.S1 < s.S1 || all.S2 < s.S2 {
+		return fmt.Errorf("all intervals lack accepted ones: %w", ErrImpossible)
+	}
+	n, sum, squares := all.N-s.N, all.S1-s.S1, all.S2-s.S2
+	for _, r := range []struct {
+		text  string
+		holds bool
+	}{
+		{"more added intervals than rejected beats", n <= s.REJ},
+		{"sum of added intervals outside count·[200, 3000]", between(sum, n, MinRR, MaxRR)},
+		{"squares of added intervals outside sum·[200, 3000]", between(squares, sum, MinRR, MaxRR)},
+		{"squares of all intervals below sum²/count", atMost(all.S1, all.S1, all.N, all.S2)},
+		{"more pairs than all intervals", all.M <= all.N},
+		{"squared differences of all intervals above pairs·2800²", atMost(all.D2, 1, all.M, maxDiff*maxDiff)},
+	} {
+		if !r.holds {
+			return fmt.Errorf("%s: %w", r.text, ErrImpossible)
+		}
+	}
+	return nil
 }
 
 func (s *Sums) checkBins() error {

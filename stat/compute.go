@@ -54,6 +54,9 @@ func (c computation) result() (Result, error) {
 	}
 	c.fill(&r)
 	r.Sums = c.opened()
+	if spec.All {
+		r.AllIntervals = s.All.Figures()
+	}
 	c.note(&r)
 	return r, nil
 }

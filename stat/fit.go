@@ -98,6 +98,9 @@ func longestWindow(patients int, sel Selection) (int64, string) {
 			longest, name = e, componentNames[j]
 		}
 	}
+	if sel.AllIntervals() { // their largest sum, D2, has the limit of the accepted intervals, and fits for 16 patients
+		longest, name = min(longest, MaxAllEpochs), "all intervals"
+	}
 	if sel.NeedsBins() {
 		// Two bounds: the limbs of a bin (24 bits) and its packed slot (31 bits).
 		// The first one depends on the beats, so the gateway checks it when it

@@ -8,8 +8,8 @@ import (
 
 // Geometry of the plaintext. Layout:
 //
-//	coefficient  0        1..4      5..8  …  73..76   77..127   128,129  …  254,255
-//	             gateways value 0   value 1  value 18  zero      bin 0       bin 63
+//	coefficient  0        1..4      5..8  …  73..76   108..127       128,129  …  254,255
+//	             gateways value 0   value 1  value 18  all intervals  bin 0       bin 63
 //	                                                  77..83  …  238..244
 //	             of a profile                         cell 0     cell 23
 //
@@ -67,6 +67,8 @@ type Sums struct {
 
 	Bins [NumBins]uint64
 
+	All Moments // of all intervals
+
 	Cells [NumCells]CellSums // of a profile; N and S1 are the sums of the open ones
 
 	Sel Selection // the components that were decrypted; all others are zero
@@ -102,6 +104,13 @@ func Encode(patients []Totals, sel Selection) (Plaintext, error) {
 		if sel.has(j) {
 			if err := p.put(firstAt+valueLimbs*j, valueLimbs, *v); err != nil {
 				return Plaintext{}, fmt.Errorf("encode %s: %w", componentNames[j], err)
+			}
+		}
+	}
+	for i, v := range sums.All.Fields() {
+		if sel.AllIntervals() {
+			if err := p.put(momentsAt+valueLimbs*i, valueLimbs, *v); err != nil {
+				return Plaintext{}, fmt.Errorf("encode %s: %w", momentNames[i], err)
 			}
 		}
 	}
@@ -145,6 +154,13 @@ func sumPatients(patients []Totals) (Sums, error) {
 			sum, carry := bits.Add64(*v, add[j], 0)
 			if carry != 0 {
 				return Sums{}, fmt.Errorf("add %s: %w", componentNames[j], ErrTooLarge)
+			}
+			*v = sum
+		}
+		for i, v := range s.All.Fields() {
+			sum, carry := bits.Add64(*v, *t.All.Fields()[i], 0)
+			if carry != 0 {
+				return Sums{}, fmt.Errorf("add %s: %w", momentNames[i], ErrTooLarge)
 			}
 			*v = sum
 		}
@@ -208,6 +224,11 @@ func Decode(coeffs []uint32, sel Selection) (Sums, error) {
 			s.Bins[k] = join(coeffs[binsAt+binLimbs*k:][:binLimbs])
 		}
 	}
+	for i, v := range s.All.Fields() {
+		if sel.AllIntervals() {
+			*v = join(coeffs[momentsAt+valueLimbs*i:][:valueLimbs])
+		}
+	}
 	s.decodeCells(coeffs)
 	if err := s.check(); err != nil {
 		return Sums{}, fmt.Errorf("decode sums: %w", err)
@@ -224,6 +245,8 @@ func limitOf(i int, sel Selection) uint32 {
 	case i == firstAt:
 		return MaxParts * MaxPatients // the only limb of value 0 that is ever used
 	case i > firstAt+valueLimbs-1 && i < firstAt+valueLimbs*numValues && sel.has((i-firstAt)/valueLimbs):
+		return limb
+	case i >= momentsAt && i < binsAt && sel.AllIntervals():
 		return limb
 	case i >= binsAt && sel.Histogram():
 		return limb

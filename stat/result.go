@@ -78,19 +78,20 @@ func (c Cell) MarshalJSON() ([]byte, error) {
 // Result is the computed value of a [Spec]. Its JSON fields are those of statnet.query.v1 and
 // may be embedded there, since it has no MarshalJSON of its own.
 type Result struct {
-	Statistic Statistic   `json:"stat"`
-	Signal    Signal      `json:"signal"`
-	Unit      string      `json:"unit"`                 // of Value; "mixed" when its members name their own
-	Value     Value       `json:"value"`                // null when absent
-	Quantile  Decimal     `json:"quantile,omitempty"`   // which one Value is
-	Resolved  *Resolution `json:"resolution,omitempty"` // of values read from the histogram
-	Also      []Labelled  `json:"also,omitempty"`       // related but different numbers
-	Beats     Cell        `json:"beats"`                // accepted beats
-	Patients  Cell        `json:"patients"`             // patients with accepted beats
-	Sums      Opened      `json:"sums"`                 // the decrypted integers, to recompute Value from
-	Parts     *Parts      `json:"parts,omitempty"`
-	Notes     []string    `json:"notes,omitempty"` // caveats for the reader
-	Withheld  string      `json:"-"`               // the one of Notes that [Result.ExplainUndivided] has added
+	Statistic    Statistic     `json:"stat"`
+	Signal       Signal        `json:"signal"`
+	Unit         string        `json:"unit"`                 // of Value; "mixed" when its members name their own
+	Value        Value         `json:"value"`                // null when absent
+	Quantile     Decimal       `json:"quantile,omitempty"`   // which one Value is
+	Resolved     *Resolution   `json:"resolution,omitempty"` // of values read from the histogram
+	Also         []Labelled    `json:"also,omitempty"`       // related but different numbers
+	Beats        Cell          `json:"beats"`                // accepted beats
+	Patients     Cell          `json:"patients"`             // patients with accepted beats
+	Sums         Opened        `json:"sums"`                 // the decrypted integers, to recompute Value from
+	Parts        *Parts        `json:"parts,omitempty"`
+	AllIntervals *AllIntervals `json:"all_intervals,omitempty"` // only with [Spec.All]
+	Notes        []string      `json:"notes,omitempty"`         // caveats for the reader
+	Withheld     string        `json:"-"`                       // the one of Notes that [Result.ExplainUndivided] has added
 
 	// ObservedSeconds and RejectedBeats belong to the coverage of the output.
 	ObservedSeconds Cell `json:"-"`

@@ -49,6 +49,8 @@ const (
 	SelRhythm Selection = 1 << 16
 	// SelCellRhythm selects analysable and irregular epochs of the open cells.
 	SelCellRhythm Selection = 1 << 17
+	// SelAll selects the five sums of all intervals.
+	SelAll Selection = 1 << 19
 	// selCells is the bit of the first of a profile's cells: bit 20 + c opens cell c.
 	selCells = 20
 
@@ -64,6 +66,9 @@ func (s Selection) LaterPart() Selection { return s &^ SelFirstPart }
 
 // Histogram reports whether the histogram is selected.
 func (s Selection) Histogram() bool { return s&SelHistogram != 0 }
+
+// AllIntervals reports whether the sums of all intervals are selected.
+func (s Selection) AllIntervals() bool { return s&SelAll != 0 }
 
 // NeedsBins reports whether an answer follows from the histogram, released or not: its
 // packed slots bound the window.
@@ -149,6 +154,9 @@ func (spec Spec) components() Selection {
 		}
 		return selectValues(valueS1)
 	case Variance, StdDev:
+		if spec.All {
+			return moments | SelAll
+		}
 		return moments
 	case Series:
 		return moments | 1<<valueS1

@@ -71,6 +71,8 @@ type Spec struct {
 	Cells  uint32 // Profile only: the cells to open; bit 0 is the earliest
 	Closed bool   // Profile only: some cells are closed, so no total of the window is released
 
+	All bool // Variance and StdDev of RR only: also the sums of all intervals; see Moments
+
 	ECG bool // Course only: with strips of 30 s
 
 	// Undivided omits the within-patient sums of squares, when disclosure control forbids them. A
@@ -102,6 +104,7 @@ func (spec Spec) Validate() error {
 	refuse(!is(Histogram) && spec.Bins != 0, "bins %d: only for statistic histogram", spec.Bins)
 	refuse(spec.Rhythm && (spec.Signal != RR || !is(Summary, Arrhythmia, Profile)), "rhythm: only with summary, arrhythmia and profile of rr")
 	refuse(spec.Undivided && !spec.Divides(), "undivided: %s has no parts within and between patients", spec.Statistic)
+	refuse(spec.All && !spec.OffersAll(), "all: only with variance and stddev of rr")
 	refuse(spec.ECG && !is(Course), "ecg: only with course")
 	refuse(spec.Closed && !is(Profile), "closed: only a profile has cells")
 	refuse(is(Profile) != (spec.Cells != 0) || spec.Cells>>NumCells != 0, "cells %#x: a profile opens 1 to %d, no other statistic any", spec.Cells, NumCells)
@@ -114,6 +117,11 @@ func (spec Spec) Validate() error {
 // NeedsRhythm reports whether spec needs the rhythm counts, which exist since protocol version 3.
 func (spec Spec) NeedsRhythm() bool {
 	return spec.Rhythm || slices.Contains([]Statistic{Burden, Profile, Course}, spec.Statistic)
+}
+
+// OffersAll reports whether spec may also select the sums of all intervals.
+func (spec Spec) OffersAll() bool {
+	return spec.Signal == RR && slices.Contains([]Statistic{Variance, StdDev}, spec.Statistic)
 }
 
 // Divides reports whether spec's statistic has parts within and between patients.
@@ -140,6 +148,9 @@ func (spec Spec) Params() []byte {
 	}
 	if spec.Undivided {
 		s += " undivided=1"
+	}
+	if spec.All {
+		s += " all=1"
 	}
 	if spec.ECG {
 		s += " ecg=1"
@@ -179,6 +190,8 @@ func ParseSpec(statistic string, params []byte) (Spec, error) {
 			spec.Rhythm = n == 1
 		case "undivided":
 			spec.Undivided = n == 1
+		case "all":
+			spec.All = n == 1
 		case "ecg":
 			spec.ECG = n == 1
 		case "closed":

@@ -47,6 +47,8 @@ type Totals struct {
 	Pauses     uint64 // intervals above MinPause (declared)
 
 	Bins [NumBins]uint64 // accepted beats by RR, see Bin
+
+	All Moments // of all intervals; zero where they were not counted
 }
 
 // Accept adds one accepted beat of rr ms. prev is the RR of the beat just
@@ -122,12 +124,12 @@ func (t Totals) Sub(o Totals) (Totals, error) {
 }
 
 // fields lists the scalar components in the order of fieldNames.
-func (t *Totals) fields() [14]*uint64 {
-	return [14]*uint64{&t.N, &t.S1, &t.S2, &t.M, &t.D2, &t.NN50, &t.NIRR, &t.H1, &t.H2, &t.OBS, &t.REJ,
-		&t.Analysable, &t.Irregular, &t.Pauses}
+func (t *Totals) fields() [19]*uint64 {
+	return [19]*uint64{&t.N, &t.S1, &t.S2, &t.M, &t.D2, &t.NN50, &t.NIRR, &t.H1, &t.H2, &t.OBS, &t.REJ,
+		&t.Analysable, &t.Irregular, &t.Pauses, &t.All.N, &t.All.S1, &t.All.S2, &t.All.M, &t.All.D2}
 }
 
-var fieldNames = append(slices.Clone(componentNames[valueN:valueWRR]), componentNames[valueAnalysable:valueFast]...)
+var fieldNames = slices.Concat(componentNames[valueN:valueWRR], componentNames[valueAnalysable:valueFast], momentNames[:])
 
 // Rate returns the instantaneous heart rate of an interval of rr ms in tenths
 // of a beat per minute, rounded half up: 600,000/rr. rr must lie in

@@ -18,9 +18,14 @@ func (q *Query) ListDigest() (digest record.Hash) {
 	return digest
 }
 
-// Truncated reports whether the ciphertexts of the query's answers are truncated. A proof needs all of
-// its ciphertext.
-func (q *Query) Truncated() bool { return q.Has(TruncatedAnswers) && !q.Proven() }
+// Truncated reports whether the ciphertexts of the query's answers are truncated. The first two proof
+// systems need all of a ciphertext.
+func (q *Query) Truncated() bool {
+	if q.Proven() {
+		return q.ProofSystem() == record.ProofAllIntervals
+	}
+	return q.Has(TruncatedAnswers)
+}
 
 // LoadAnswers validates a list of answers and loads it into this copy of the query. If the query has a
 // TALLY or END, the list must be the one that it names, and must agree with the TALLY. It does

@@ -161,3 +161,13 @@ func (cfg *settings) proofLimits(epochs uint64, histogram bool) (patients int, e
 	}
 	return MaxProofPatients, nil
 }
+
+// AllFrom returns the Unix time in seconds from which gateways count all intervals, or 0 if they
+// have done so from the start. It means nothing unless [State.CountsAll].
+func (s *State) AllFrom() uint64 { return s.d.AllFrom }
+
+// CountsAll reports whether the protocol version and the proof keys cover the sums of all intervals.
+func (s *State) CountsAll() bool {
+	hasOlderKeys := s.Proofs() && s.ProofSystem() != record.ProofAllIntervals
+	return s.Has(AllIntervals) && !hasOlderKeys
+}

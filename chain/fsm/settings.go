@@ -274,6 +274,9 @@ func (cfg *settings) authorise(querier string, q *record.Query, patients []recor
 	if err != nil {
 		return Plan{}, refuse(Malformed, "QUERY: %v", err)
 	}
+	if spec.All && !cfg.has(AllIntervals) {
+		return Plan{}, refuse(Malformed, "QUERY: parameter all is unknown in protocol version %d", cfg.version)
+	}
 	if q.PolicyLeaf != cfg.policyLeaf {
 		return Plan{}, refuse(Stale, "policy is that of leaf %d, not leaf %d (leaf 0 is cluster.yaml)", cfg.policyLeaf, q.PolicyLeaf)
 	}

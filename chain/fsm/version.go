@@ -5,17 +5,12 @@ import (
 	"fmt"
 )
 
-// Version is the newest ledger protocol version that this build implements. GENESIS names a
-// ledger's first version, and a ROSTER of kind 2 upgrades it. A leaf is always validated under the
-// version in force at its index. Stored fields and JSON output call the version "rules".
-//
-// To change the protocol, raise Version and add one [Feature] for each independent change. Other
-// code asks for a feature by name: test/structure rejects a comparison of version numbers outside
-// this file and the legacy*.go files, which handle versions 1 to 4.
-const Version = 7
-
 // Feature is a part of the ledger protocol that older versions lack. Its value is the version since
 // which it holds, and must not change once that version is released.
+//
+// To change the protocol, raise [Version] and add one Feature for each independent change. Other
+// code asks for a feature by name: test/structure rejects a comparison of version numbers outside
+// this file and the legacy*.go files, which handle versions 1 to 4.
 type Feature uint64
 
 // Features of protocol version 5.
@@ -73,6 +68,18 @@ const (
 	TruncatedAnswers Feature = 7
 )
 
+// Features of protocol version 8.
+const (
+	// AllIntervals means that a variance may also select the sums of all intervals, and that a trend's
+	// states have room for them.
+	AllIntervals Feature = 8
+	// ThirdProofSystem means that a ROSTER may activate keys of [record.ProofAllIntervals].
+	ThirdProofSystem Feature = 8
+)
+
+// IsKnown reports whether this build implements f. No output may mention a feature that it lacks.
+func (f Feature) IsKnown() bool { return f.In(Version) }
+
 // Since returns the first protocol version that has f, for use in messages.
 func (f Feature) Since() uint64 { return uint64(f) }
 
@@ -85,8 +92,17 @@ func (s *State) ProtocolVersion() uint64 { return s.d.Protocol }
 // Has reports whether f applies to the next leaf.
 func (s *State) Has(f Feature) bool { return f.In(s.d.Protocol) }
 
-// IsCurrent reports whether the ledger has this build's protocol version. A build serves queries
-// only then.
+// OldestServed is the oldest protocol version under which this build serves queries and ceremonies.
+// It reads older ledgers, and upgrades them.
+const OldestServed = 7
+
+// IsServed reports whether this build serves queries and ceremonies under the ledger's protocol version.
+func (s *State) IsServed() bool { return !IsUnserved(s.d.Protocol) }
+
+// IsUnserved reports whether a protocol version precedes [OldestServed].
+func IsUnserved(version uint64) bool { return version < OldestServed }
+
+// IsCurrent reports whether the ledger has this build's protocol version.
 func (s *State) IsCurrent() bool { return s.d.Protocol == Version }
 
 // Has reports whether f applied when the query was registered. It is false if no state has

@@ -143,6 +143,10 @@ const (
 	// DeclinedImporting says that the window's heartbeats are still to come: the gateway is reading
 	// its history or, with proofs, committing to it. Since protocol version 6.
 	DeclinedImporting AnswerOutcome = 6
+
+	// DeclinedNotCounted says that the gateway lacks the sums of all intervals for a part of the
+	// window. It would answer the query without them. Since protocol version 8.
+	DeclinedNotCounted AnswerOutcome = 7
 )
 
 // Proof systems of ANSWER key 3 and SAMPLE key 3. A cluster has one of them at a time;
@@ -151,6 +155,8 @@ const (
 	ProofNone    = "none"            // no proofs: digests are zero, sizes 0
 	ProofGroth16 = "groth16-bn254/1" // of the first release
 	ProofRhythm  = "groth16-bn254/2" // with the rhythm of each epoch; since version 3
+
+	ProofAllIntervals = "groth16-bn254/3" // with the sums of all intervals; since version 8
 )
 
 // Sizes of proofs in bytes. Their encoding fixes them, so a record with another size is refused
@@ -165,7 +171,7 @@ type Answer struct {
 	QueryID     Hash          `cbor:"0,keyasint"`
 	Outcome     AnswerOutcome `cbor:"1,keyasint"`
 	Parts       []Part        `cbor:"2,keyasint,omitempty"`
-	ProofSystem string        `cbor:"3,keyasint,omitempty"` // ProofNone, ProofGroth16 or ProofRhythm
+	ProofSystem string        `cbor:"3,keyasint,omitempty"` // ProofNone, or the name of a proof system
 	Samples     []Run         `cbor:"4,keyasint,omitempty"` // leaves that accepted the commitments which the proofs open: own SAMPLEs, since version 4 BATCHes
 	HomeServer  string        `cbor:"5,keyasint"`           // "server/s1"
 	LogRows     uint8         `cbor:"6,keyasint"`           // floor(log2 rows)

@@ -11,9 +11,6 @@ const (
 	System1 = "groth16-bn254/1"
 	System2 = "groth16-bn254/2" // adds each epoch's rhythm, and profiles
 	System3 = "groth16-bn254/3" // has smaller circuits, and adds all intervals and the patients' figures
-
-	// System is the proof system of new keys.
-	System = System2
 )
 
 // systems lists the proof systems by version, from 1.

@@ -86,7 +86,7 @@ func (s *Server) health() (health string, serving bool) {
 		return "cannot read its key share: " + err.Error(), false
 	case used >= he.MaxDecryptions:
 		return fmt.Sprintf("has used up key generation %d%s", generation, waits), true
-	case fsm.IsOutdated(protocol):
+	case fsm.IsUnserved(protocol):
 		return fmt.Sprintf("%s, which has rules %d: it decrypts no result", wire.HealthTooNew, protocol), true
 	}
 	if s.clockFault != nil {

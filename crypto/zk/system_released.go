@@ -1,0 +1,6 @@
+//go:build !next
+
+package zk
+
+// System is the proof system of new keys.
+const System = System2
