@@ -74,7 +74,7 @@ func (l *Link) connect(server Home) (e *endpoint, err error) {
 		e.dialErr.Store(&err)
 		return conn, err
 	}
-	if e.conn, err = newClientConn(DialerConfig{Credentials: l.cfg.Credentials, Log: l.cfg.Log, ping: l.cfg.ping}, path, server.Address, dial); err != nil {
+	if e.conn, err = newClientConn(DialerConfig{Credentials: l.cfg.Credentials, Log: l.cfg.Log, LedgerProtocol: uint64(l.cfg.LedgerProtocol), ping: l.cfg.ping}, path, server.Address, dial); err != nil {
 		return nil, fmt.Errorf("prepare link to %s: %w", path, err)
 	}
 	return e, nil

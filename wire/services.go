@@ -108,7 +108,7 @@ func statusService(h StatusHandler, hub func() *LinkHub) *grpc.ServiceDesc {
 	return service("StatusService", []grpc.MethodDesc{
 		statusGet.serve(func(ctx context.Context, _ none) (*pb.StatusServiceGetResponse, error) {
 			s, err := h(ctx)
-			return statusToPB(s), err
+			return statusToPB(hideNewerGateways(s, PeerProtocol(ctx))), err
 		}),
 		statusGetPatches.serve(func(ctx context.Context, after []byte) (*pb.GetPatchesResponse, error) {
 			if hub() == nil { // not a server

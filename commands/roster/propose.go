@@ -85,7 +85,12 @@ func (c MemberChange) body(s *fsm.State) (body, error) {
 }
 
 // upgradeIsAutomatic says why a protocol upgrade is no longer proposed, as it was in older builds.
-const upgradeIsAutomatic = "it starts automatically once the verifiers are updated"
+func upgradeIsAutomatic() string {
+	if fsm.AllIntervals.IsKnown() { // the first version that waits for the other nodes too
+		return "it starts automatically once the nodes are updated"
+	}
+	return "it starts automatically once the verifiers are updated"
+}
 
 // upgradeChange returns a proposal that needs no signature. It exists for scripts written for older
 // builds, which propose and approve an upgrade and expect each step to succeed.

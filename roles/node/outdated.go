@@ -13,7 +13,7 @@ import (
 )
 
 // OlderBuilds asks every verifier and server for its status, and returns the ids of the nodes
-// that do not support this build's ledger protocol version, in roster order. The claims are not
+// that are too old to take part in its queries, in roster order. The claims are not
 // verified: they only explain a failure and decide nothing.
 func (n *Node) OlderBuilds(ctx context.Context) []string {
 	members := n.Live().Members()
@@ -37,7 +37,11 @@ func (n *Node) OlderBuilds(ctx context.Context) []string {
 // call.
 func olderBuilds(members []config.Member, statuses []wire.NodeStatus) (ids []string) {
 	current := map[string]string{} // by path: the newest protocol version that the node supports
+	var active uint64
 	for _, st := range statuses {
+		if version, _ := strconv.ParseUint(st.Detail[wire.ProtocolActive], 10, 32); fsm.IsOlder(active, version) {
+			active = version
+		}
 		current[st.Path] = st.Detail[wire.ProtocolKnown]
 		for _, gateway := range st.Attached {
 			current[config.RoleGateway+"/"+gateway] = st.Detail[wire.ProtocolKnown+" "+gateway]
@@ -47,12 +51,16 @@ func olderBuilds(members []config.Member, statuses []wire.NodeStatus) (ids []str
 		text, said := current[m.Path()]
 		protocol, _ := strconv.ParseUint(text, 10, 32) // the first release names none
 		reported := slices.ContainsFunc(statuses, func(st wire.NodeStatus) bool { return st.Detail[wire.ProtocolKnown+" "+m.Path()] != "" })
-		if said && fsm.IsOutdated(protocol) || !said && reported {
+		if said && IsTooOld(protocol, active) || !said && reported {
 			ids = append(ids, m.ID)
 		}
 	}
 	return ids
 }
+
+// IsTooOld reports whether a build that supports the version known must be updated before it can
+// take part in this build's queries, on a ledger of the version active.
+func IsTooOld(known, active uint64) bool { return fsm.IsUnserved(known) || fsm.IsOlder(known, active) }
 
 // maxListed bounds the ids in one sentence: the text of an error on the wire has 1 KiB.
 const maxListed = 12

@@ -18,7 +18,7 @@ func TestOlderBuilds(t *testing.T) {
 		role, id, _ := strings.Cut(path, "/")
 		members = append(members, config.Member{Role: role, ID: id})
 	}
-	newest, older := fmt.Sprint(fsm.Version), fmt.Sprint(fsm.Version-1)
+	newest, older := fmt.Sprint(fsm.Version), fmt.Sprint(fsm.OldestServed-1)
 	got := ListIDs(olderBuilds(members, []wire.NodeStatus{
 		{Path: "verifier/v1", Detail: map[string]string{"rules_known": newest, "rules_known server/s2": "0", "rules_known gateway/gw-1": "0"}},
 		{Path: "verifier/v2"}, // of the first release
@@ -27,6 +27,21 @@ func TestOlderBuilds(t *testing.T) {
 	}))
 	if want := "v2, s2, gw-2"; got != want {
 		t.Errorf("older builds = %q, want %q", got, want)
+	}
+}
+
+// TestOnlyBuildsOlderThanTheLedgerAreBlamed checks that a failed query does not name a node that
+// still serves the ledger.
+func TestOnlyBuildsOlderThanTheLedgerAreBlamed(t *testing.T) {
+	members := []config.Member{{Role: config.RoleServer, ID: "s1"}}
+	for active, want := range map[int]string{fsm.OldestServed - 1: "", fsm.OldestServed: "", fsm.OldestServed + 1: "s1"} {
+		got := ListIDs(olderBuilds(members, []wire.NodeStatus{
+			{Path: "verifier/v1", Detail: map[string]string{wire.ProtocolActive: fmt.Sprint(active)}},
+			{Path: "server/s1", Detail: map[string]string{wire.ProtocolKnown: fmt.Sprint(fsm.OldestServed)}},
+		}))
+		if got != want {
+			t.Errorf("ledger of version %d: older builds = %q, want %q", active, got, want)
+		}
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"statnet/roles/querier/failure"
 )
 
-// olderBuilds returns the ids of the nodes that do not know this build's ledger protocol version.
+// olderBuilds returns the ids of the nodes that are too old to take part in a query.
 func (q *Querier) olderBuilds(ctx context.Context) []string {
 	if q.OlderBuilds == nil || ctx.Err() != nil {
 		return nil

@@ -14,32 +14,21 @@ import (
 )
 
 // A released build cannot learn of an update by itself, but it prints a verifier's health and the
-// text of a refusal. So a verifier notes which callers run an older build and names them there.
+// text of a refusal. So a verifier names the callers that run an older build there.
 
 // updateThisMachine is what a querier of an older build is told once the ledger has a newer protocol.
 const updateThisMachine = chain.Updating + ": this machine runs an older build; install the newest statnet on it"
 
-// noteCaller remembers whether a server or gateway that calls runs an older build.
-func (v *Verifier) noteCaller(ctx context.Context) {
-	peer := wire.PeerFrom(ctx)
-	if peer.Role != record.RoleServer && peer.Role != record.RoleGateway {
-		return
-	}
-	if protocol := wire.PeerProtocol(ctx); fsm.IsOutdated(protocol) {
-		v.outdated.Store(peer.Path(), protocol)
-	} else {
-		v.outdated.Delete(peer.Path())
-	}
-}
-
 // outdatedCallers returns, by path, the protocol versions claimed by the servers and gateways of
-// the roster whose last call came from an older build.
+// the roster whose last call came from a build that can take no part in queries.
 func (v *Verifier) outdatedCallers() map[string]uint64 {
-	out := map[string]uint64{}
+	out, calls := map[string]uint64{}, v.callers.lastCalls()
 	v.Ledger.View(func(s *fsm.State) {
-		for path, protocol := range v.outdated.Range {
-			if _, member := s.RecordKey(path.(string)); member {
-				out[path.(string)] = protocol.(uint64)
+		for _, m := range s.Cluster().Members() {
+			last, hasCalled := calls[m.Path()]
+			isService := m.Role == record.RoleServer || m.Role == record.RoleGateway
+			if isService && hasCalled && node.IsTooOld(last.Protocol, s.ProtocolVersion()) {
+				out[m.Path()] = last.Protocol
 			}
 		}
 	})
@@ -50,10 +39,12 @@ func (v *Verifier) outdatedCallers() map[string]uint64 {
 // older querier would cost the patients' budget and enter the release history, although that
 // querier cannot read the ledger up to its result.
 func (v *Verifier) pauseReason(ctx context.Context) string {
+	var active uint64
+	v.Ledger.View(func(s *fsm.State) { active = s.ProtocolVersion() })
 	switch {
 	case v.upgradeDue():
 		return v.upgradeNotice()
-	case wire.PeerFrom(ctx).Role == record.RoleQuerier && fsm.IsOutdated(wire.PeerProtocol(ctx)):
+	case wire.PeerFrom(ctx).Role == record.RoleQuerier && fsm.IsOlder(wire.PeerProtocol(ctx), active):
 		return updateThisMachine
 	}
 	return v.hold.Reason()
@@ -99,6 +90,7 @@ func (v *Verifier) reportUpgrade(ctx context.Context, st *wire.NodeStatus) {
 		return
 	}
 	st.Detail[wire.ProtocolWait] = v.upgradeProgress()
+	v.awaitedNodes().AddTo(st.Detail)
 	if reason := v.pauseReason(ctx); reason != "" && st.Health == "ok" {
 		st.Health, st.Serving = reason, true
 	}

@@ -8,7 +8,7 @@ import (
 	"statnet/wire"
 )
 
-// A build serves queries under its own protocol only. While the ledger has an older protocol, this
+// A build serves queries from [fsm.OldestServed] on. While the ledger has an older protocol, this
 // verifier plans no query, takes no answer and approves no result. It still helps to end the
 // queries that older builds register, because an open query holds one of the key's decryptions and
 // blocks a change of verifiers:

@@ -20,7 +20,7 @@ import (
 	"statnet/wire"
 )
 
-// mixed is a cluster on a ledger of protocol version 5 in which some verifiers act as the build
+// mixed is a cluster on a ledger of protocol version 5, by default, in which some verifiers act as the build
 // of that version. They neither propose nor approve a newer version, and otherwise work normally.
 type mixed struct {
 	*cluster
@@ -30,7 +30,9 @@ type mixed struct {
 
 // inMixed runs a test in which v4 plays the older build at first.
 func inMixed(t *testing.T, o fsmtest.Options, test func(*testing.T, *mixed)) {
-	o.Protocol = fsm.TallyVersion
+	if o.Protocol == 0 {
+		o.Protocol = fsm.TallyVersion
+	}
 	synctest.Test(t, func(t *testing.T) {
 		x := &mixed{}
 		x.old.Store("v4", true)
@@ -91,6 +93,35 @@ func (x *mixed) expectStatus(health, wait string) {
 	}
 }
 
+// services returns the paths of the servers and gateways.
+func (x *mixed) services() (paths []string) {
+	x.live.View(func(s *fsm.State) {
+		for _, m := range s.Cluster().Members() {
+			if isAlwaysAwaited(m) {
+				paths = append(paths, m.Path())
+			}
+		}
+	})
+	return paths
+}
+
+// call has nodes make a short call to a verifier, with a build of the given protocol version.
+func (x *mixed) call(m *member, protocol uint64, paths ...string) {
+	ended, cancel := context.WithCancel(x.t.Context())
+	cancel()
+	for _, path := range paths {
+		m.on.Load().callers.note(ended, path, protocol, x.now())
+	}
+	synctest.Wait()
+}
+
+// callAll is [mixed.call] to every verifier.
+func (x *mixed) callAll(protocol uint64, paths ...string) {
+	for _, m := range x.members {
+		x.call(m, protocol, paths...)
+	}
+}
+
 // reserved returns how many decryptions of the current key are taken.
 func (x *mixed) reserved() (n int) {
 	x.live.View(func(s *fsm.State) {
@@ -121,7 +152,7 @@ func (x *mixed) cut() {
 // that a rollback blocks it again, and that the status names the missing verifiers.
 func TestProtocolBeginsWithTheLastVerifier(t *testing.T) {
 	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
-		waits := fmt.Sprintf("rules %d begin when all 4 verifiers know them", fsm.Version)
+		waits := fmt.Sprintf("rules %d begin when all 4 verifiers know them", fsm.OldestServed)
 		x.expectProtocol(fsm.TallyVersion)
 		x.expectStatus(chain.Updating+": v4 runs an older build", waits+"; too old: v4")
 
@@ -134,6 +165,9 @@ func TestProtocolBeginsWithTheLastVerifier(t *testing.T) {
 		x.install(x.members[3], false)
 		x.expectProtocol(fsm.TallyVersion)
 		x.install(x.members[1], false)
+		x.expectProtocol(fsm.OldestServed)
+		x.callAll(fsm.Version, x.services()...)
+		time.Sleep(reconnectTime)
 		x.expectProtocol(fsm.Version)
 		x.expectStatus("ok", "")
 		x.ended()
@@ -146,13 +180,13 @@ func TestProtocolBeginsWithoutARemovedVerifier(t *testing.T) {
 	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
 		x.members[3].halt()
 		x.expectProtocol(fsm.TallyVersion)
-		x.expectStatus(chain.Updating+": v4 does not answer", fmt.Sprintf("rules %d begin when all 4 verifiers know them; no answer: v4", fsm.Version))
+		x.expectStatus(chain.Updating+": v4 does not answer", fmt.Sprintf("rules %d begin when all 4 verifiers know them; no answer: v4", fsm.OldestServed))
 		leaf := x.changeVerifiers(1, 3, 3, func(all []record.GenesisVerifier) []record.GenesisVerifier { return all[:3] })
 		x.cut()
 		x.expectProtocol(fsm.TallyVersion)
-		x.expectStatus(chain.Updating, fmt.Sprintf("rules %d begin when the verifiers of leaf %d have taken over; until then only the older build serves queries", fsm.Version, leaf))
+		x.expectStatus(chain.Updating, fmt.Sprintf("rules %d begin when the verifiers of leaf %d have taken over; until then only the older build serves queries", fsm.OldestServed, leaf))
 		x.cut()
-		x.expectProtocol(fsm.Version)
+		x.expectProtocol(fsm.OldestServed)
 	})
 }
 
@@ -183,9 +217,9 @@ func TestProtocolWaitsForAVerifierThatJoins(t *testing.T) {
 		x.expectProtocol(fsm.TallyVersion)
 		x.cut()
 		x.expectProtocol(fsm.TallyVersion)
-		x.expectStatus(chain.Updating+": v5 runs an older build", fmt.Sprintf("rules %d begin when all 5 verifiers know them; too old: v5", fsm.Version))
+		x.expectStatus(chain.Updating+": v5 runs an older build", fmt.Sprintf("rules %d begin when all 5 verifiers know them; too old: v5", fsm.OldestServed))
 		x.install(newcomer, false)
-		x.expectProtocol(fsm.Version)
+		x.expectProtocol(fsm.OldestServed)
 	})
 }
 
@@ -200,12 +234,12 @@ func TestVerifiersApproveOnlyANewerProtocol(t *testing.T) {
 		body record.RosterBody
 		code string
 	}{
-		"this build's rules": {upgrade(1, fsm.Version), ""},
-		"a later build's":    {upgrade(1, fsm.Version+1), string(fsm.Unsupported)},
-		"the rules in force": {upgrade(1, fsm.TallyVersion), wire.CodeStale},
-		"a later ROSTER":     {upgrade(2, fsm.Version), wire.CodeStale},
-		"fewer verifiers":    {record.RosterBody{Seq: 1, Verifiers: b.l.VerifierList()[:3], F: new(uint64(0)), Q: new(uint64(2))}, wire.CodeStale},
-		"other proof keys":   {record.RosterBody{Seq: 1, Kind: record.RosterProofs, Manifest: []byte(strings.Repeat("k", 32))}, wire.CodeStale},
+		"the rules that this build serves": {upgrade(1, fsm.OldestServed), ""},
+		"a later build's":                  {upgrade(1, fsm.Version+1), string(fsm.Unsupported)},
+		"the rules in force":               {upgrade(1, fsm.TallyVersion), wire.CodeStale},
+		"a later ROSTER":                   {upgrade(2, fsm.Version), wire.CodeStale},
+		"fewer verifiers":                  {record.RosterBody{Seq: 1, Verifiers: b.l.VerifierList()[:3], F: new(uint64(0)), Q: new(uint64(2))}, wire.CodeStale},
+		"other proof keys":                 {record.RosterBody{Seq: 1, Kind: record.RosterProofs, Manifest: []byte(strings.Repeat("k", 32))}, wire.CodeStale},
 	} {
 		_, err := b.approveRecord(t.Context(), "v2", record.TypeRoster, orFatal(record.EncodeStrict(tt.body))(t))
 		if wire.Code(err) != tt.code || (err == nil) != (tt.code == "") || lacksProtocol(err) != (tt.body.Rules > fsm.Version) {
@@ -272,7 +306,7 @@ func TestEightDaysWithAnOldVerifier(t *testing.T) {
 			}
 		})
 		x.install(x.members[3], false)
-		x.expectProtocol(fsm.Version)
+		x.expectProtocol(fsm.OldestServed)
 		epochs = append(epochs, x.commitEpoch())
 		for _, m := range x.members {
 			for _, epoch := range epochs {

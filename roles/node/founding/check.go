@@ -65,7 +65,8 @@ func firstAbsent(values, others []config.Value) (v config.Value, found bool) {
 	return v, false
 }
 
-// checkGenesis returns the time of a GENESIS that begins a new ledger for the cluster.
+// checkGenesis returns the time of a GENESIS that begins a new ledger for the cluster. It accepts any
+// protocol version that this build serves, because a machine may enrol late and with a newer build.
 func checkGenesis(leaf []byte, cluster *config.Cluster) (created time.Time, err error) {
 	g, err := decodeGenesis(leaf, cluster)
 	if err != nil {
@@ -73,7 +74,7 @@ func checkGenesis(leaf []byte, cluster *config.Cluster) (created time.Time, err 
 	}
 	created = time.UnixMilli(int64(g.UnixMS)).UTC()
 	switch {
-	case fsm.IsOutdated(g.FSM): // the ledger refuses a newer one, but accepts those in which only TLS protects the servers' seeds
+	case fsm.IsUnserved(g.FSM): // the ledger refuses a newer one, but accepts those in which only TLS protects the servers' seeds
 		err = fmt.Errorf("GENESIS has protocol version %d, want this build's %d", g.FSM, fsm.Version)
 	case g.Previous != nil:
 		err = errors.New("GENESIS names a predecessor, want a new ledger")

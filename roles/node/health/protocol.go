@@ -2,10 +2,13 @@ package health
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"statnet/chain/fsm"
 	"statnet/config"
+	"statnet/roles/node"
 	"statnet/wire"
 )
 
@@ -21,23 +24,95 @@ func (c *Cluster) findOutdated(reports map[string]string) {
 	}
 	for i, n := range c.Nodes {
 		_, reported := reports[wire.ProtocolKnown+" "+n.Path]
-		if n.Protocol == 0 && reported || n.Protocol != 0 && fsm.IsOlder(n.Protocol, c.Newest) {
+		if n.Protocol == 0 && reported {
+			c.leftBehind = append(c.leftBehind, n.Path)
+		}
+		if n.Protocol == 0 && reported || c.showsOlderBuild(n) {
 			c.TooOld = append(c.TooOld, n.Path)
 		}
 		switch {
 		case n.Role != config.RoleGateway || !n.OK() || c.Protocol == 0:
 		case fsm.IsOlder(n.Protocol, c.Protocol):
 			c.Nodes[i].Health = wire.GatewayTooOld
+		case !fsm.IsUnserved(c.Protocol):
 		case fsm.IsOlder(c.Protocol, n.Protocol) && fsm.TallyRecords.In(n.Protocol): // a released server does not pass the gateway's own report on
 			c.Nodes[i].Health = wire.GatewayTooNew(c.Protocol)
 		}
 	}
 }
 
+// showsOlderBuild reports whether a node's own claim is older than Newest. A gateway that can serve
+// the ledger is not judged by an older server, to which it does not reveal a newer version.
+func (c *Cluster) showsOlderBuild(n Node) bool {
+	if n.Protocol == 0 || !fsm.IsOlder(n.Protocol, c.Newest) {
+		return false
+	}
+	if n.Role != config.RoleGateway || node.IsTooOld(n.Protocol, c.Protocol) {
+		return true
+	}
+	return !slices.Contains(c.TooOld, config.RoleServer+"/"+n.Detail[attachedTo]) // servers come first
+}
+
+// findAwaited completes TooOld and Waits with the members for which any verifier waits. Each verifier
+// knows only the calls that it has got.
+func (c *Cluster) findAwaited(members []config.Member, reports map[string]string) {
+	if !c.isUpgradePending() {
+		return
+	}
+	var awaited node.Awaited
+	for _, m := range members {
+		if slices.Contains(c.TooOld, m.Path()) {
+			awaited.TooOld = append(awaited.TooOld, m.Path())
+		} else {
+			awaited.AddFrom(reports, m.Path())
+		}
+	}
+	if !awaited.IsEmpty() {
+		c.TooOld, c.Waits = awaited.TooOld, awaited.Describe(c.Newest)+". "+adviseAbout(awaited)
+	}
+}
+
+// withAwaited adds the awaited nodes that members lacks. A verifier's status lists no queriers or
+// operators, so only those of cluster.yaml are known.
+func withAwaited(members []config.Member, reports map[string]string) []config.Member {
+	for _, key := range slices.Sorted(maps.Keys(reports)) {
+		path, isAwaited := strings.CutPrefix(key, wire.ProtocolAwaited)
+		isListed := slices.ContainsFunc(members, func(m config.Member) bool { return m.Path() == path })
+		if role, id, _ := strings.Cut(path, "/"); isAwaited && !isListed {
+			members = append(members, config.Member{Role: role, ID: id})
+		}
+	}
+	return members
+}
+
+// isUpgradePending reports whether the ledger answers queries, but a newer version is known.
+func (c *Cluster) isUpgradePending() bool {
+	return !fsm.IsUnserved(c.Protocol) && fsm.IsOlder(c.Protocol, c.Newest)
+}
+
+// adviseAbout returns what ends the wait for some nodes.
+func adviseAbout(awaited node.Awaited) string {
+	advice := "Queries continue. Install the newest statnet on those machines, in any order, and restart their services"
+	paths := slices.Concat(awaited.TooOld, awaited.Unheard)
+	hasRole := func(role string) bool {
+		return slices.ContainsFunc(paths, func(p string) bool { return strings.HasPrefix(p, role+"/") })
+	}
+	if hasRole(config.RoleQuerier) || hasRole(config.RoleOperator) {
+		advice += ". A doctor or an operator counts as updated once she has run statnet status with it"
+	}
+	if len(awaited.Unheard) > 0 {
+		advice += ". A node that is not heard from must run, and reach every verifier"
+	}
+	if hasRole(config.RoleGateway) {
+		advice += ". Update a gateway rather than remove it: a removed gateway takes its recordings with it"
+	}
+	return advice + "."
+}
+
 // outdatedNote names every node that is too old, for the case that protocolNote only says what the
 // verifiers are waiting for.
 func (c *Cluster) outdatedNote() string {
-	if c.Waits == "" || len(c.TooOld) == 0 {
+	if c.Waits == "" || len(c.TooOld) == 0 || c.isUpgradePending() {
 		return ""
 	}
 	return fmt.Sprintf("too old for protocol version %d: %s", c.Newest, strings.Join(c.TooOld, ", "))

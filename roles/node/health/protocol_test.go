@@ -18,7 +18,7 @@ import (
 func TestOlderBuildsAreNamed(t *testing.T) {
 	c := &config.Cluster{Verifiers: []config.Verifier{{ID: "v1"}}, Servers: []config.Server{{ID: "s1"}, {ID: "s2"}, {ID: "s3"}},
 		Gateways: []config.Gateway{{ID: "gw-1", Server: "s1"}, {ID: "gw-2", Server: "s1"}}}
-	newest, older := fmt.Sprint(fsm.Version), fmt.Sprint(fsm.Version-1)
+	newest, older := fmt.Sprint(fsm.Version), fmt.Sprint(fsm.OldestServed-1)
 	for _, tt := range []struct{ protocol, waits, updated, gateway string }{{older, "they wait", wire.HealthTooNew, "ok"}, {newest, "", "ok", wire.HealthTooOld}} {
 		away := response{err: errors.New("connection refused")}
 		got := summarise(c, map[string]response{
