@@ -80,3 +80,26 @@ func TestAllIntervalsFitFor35Days(t *testing.T) {
 	must.Equal(t, PartSize(35*288+1, allVariance.Selection()), 0)
 	must.Equal(t, MaxAllEpochs*MaxPatients*epochLimits[valueD2] < 1<<(limbBits*valueLimbs), true)
 }
+
+func TestAllIntervalsNeedKPatientsWithAcceptedBeats(t *testing.T) {
+	pure := Totals{REJ: 4, OBS: 3, All: bigeminy().All}
+	noise := Totals{REJ: 4, OBS: 3}
+	for name, tt := range map[string]struct {
+		patients []Totals
+		k        uint64
+		isShown  bool
+	}{
+		"a named patient in pure bigeminy": {[]Totals{pure}, 1, true},
+		"she is alone beside noise":        {[]Totals{pure, noise, noise}, 3, false},
+		"too few have accepted beats":      {[]Totals{bigeminy(), bigeminy(), noise}, 3, false},
+		"enough have":                      {[]Totals{bigeminy(), bigeminy(), bigeminy(), pure}, 3, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sums, err := decodedPart(t, allVariance.Selection(), tt.patients...)
+			must.OK(t, err)
+			r, err := ComputeCohort(allVariance, sums, tt.k)
+			must.OK(t, err)
+			must.Equal(t, r.AllIntervals != nil, tt.isShown)
+		})
+	}
+}

@@ -54,7 +54,7 @@ func (c computation) result() (Result, error) {
 	}
 	c.fill(&r)
 	r.Sums = c.opened()
-	if spec.All {
+	if spec.All && c.describesEnough() {
 		r.AllIntervals = s.All.Figures()
 	}
 	c.note(&r)
@@ -70,6 +70,11 @@ type computation struct {
 	patients  uint64 // with accepted beats
 	segmented bool   // see [ComputeSegments]
 }
+
+// describesEnough reports whether the sums of all intervals are known to describe k patients. The sums
+// count only patients with accepted beats. If there are none, one patient in bigeminy may own all
+// intervals, while the others have a poor signal.
+func (c computation) describesEnough() bool { return c.k == 1 || c.patients >= c.k }
 
 // unit returns the unit of the value.
 func (c computation) unit() string {

@@ -105,6 +105,9 @@ func (s *State) Authorise(querier string, q *record.Query) (Plan, error) {
 	if p := s.d.Policy; p.To != 0 && s.d.LedgerMS >= p.To*1000 {
 		return Plan{}, refuseByPolicy("P1", "the policy of leaf %d ended at %s", p.Leaf, formatUnix(p.To))
 	}
+	if err := s.checkAllCounted(q); err != nil {
+		return Plan{}, err
+	}
 	if err := errors.Join(s.checkRhythmProvable(q), s.checkHourlyEdges(q), s.checkCourseAge(q), s.checkWindowProvable(q)); err != nil {
 		return Plan{}, err
 	}
@@ -135,7 +138,7 @@ func (q *Query) PlanFor(own *config.Cluster) (Plan, error) {
 	if cfg.cluster != own {
 		cfg = newSettings(own, nil)
 	}
-	mine, err := cfg.authorise(q.Querier, q.Record, nil)
+	mine, err := cfg.forAllIntervals(q).authorise(q.Querier, q.Record, nil)
 	if err != nil {
 		return Plan{}, err
 	}

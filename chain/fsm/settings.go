@@ -317,6 +317,11 @@ func (cfg *settings) authorise(querier string, q *record.Query, patients []recor
 	if c.digest != q.CohortHash {
 		return Plan{}, refuse(Stale, "QUERY: cohort digest is not that of the cohort in force")
 	}
+	if isAudited := q.Cohort != "" && !d.Individual; isAudited {
+		if err := g.checkAllGranted(spec); err != nil {
+			return Plan{}, err
+		}
+	}
 	if slices.ContainsFunc(q.Without, func(g record.Gap) bool { return !contains(c.patients, g.Patient) }) {
 		return Plan{}, refuse(Malformed, "QUERY: suppresses a patient who is not in the cohort")
 	}
