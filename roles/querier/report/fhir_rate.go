@@ -8,8 +8,11 @@ import "slices"
 var (
 	loincHeartRate = coding{"http://loinc.org", "8867-4", "Heart rate"}
 	loincMeanRate  = coding{"http://loinc.org", "103205-1", "Mean heart rate"}
-	meanHeartRate  = coding{"urn:statnet:measure", "mean_heart_rate", "Mean heart rate"}
+	meanHeartRate  = coding{ownCodes, "mean_heart_rate", "Mean heart rate"}
 )
+
+// ownCodes is the code system of the measures for which LOINC has no fitting code.
+const ownCodes = "urn:statnet:measure"
 
 const heartRateProfile = "http://hl7.org/fhir/StructureDefinition/heartrate"
 

@@ -27,7 +27,8 @@ func (r *Page) setNumbers(o Output) {
 	r.Table = tableOf(o, fields, headlines)
 	switch s, isScreened := screeningOf(o); {
 	case isScreened:
-		r.Figures = slices.Concat(r.Figures, rootOfVariance(o, headlines), s.figures())
+		r.addSpread(o, headlines)
+		r.Figures = append(r.Figures, s.figures()...)
 		r.Caution = strings.Replace(s.caution, "these beats", "the irregular or disturbed beats", 1)
 		r.addCounts(acceptedBeats(o))
 	case o.Statistic == stat.Histogram:
@@ -45,8 +46,26 @@ func (r *Page) setNumbers(o Output) {
 		}
 		r.addBeats(o, fields)
 	}
-	if s := recordedPercent(o.Coverage); s != "" {
+	switch s := recordedPercent(o.Coverage); {
+	case s == "":
+	case allFigures(o) != nil: // the row is full
+		r.Table.add("Recorded", s, "% of time")
+	default:
 		r.Figures = append(r.Figures, Figure{Name: "Recorded", Value: s, Unit: "% of time"})
+	}
+}
+
+// addSpread adds the figures that follow a variance or standard deviation. Those of all intervals leave
+// no room in the row for the root of the variance.
+func (r *Page) addSpread(o Output, headlines []field) {
+	root, all := rootOfVariance(o, headlines), allFigures(o)
+	if all == nil {
+		r.Figures = append(r.Figures, root...)
+		return
+	}
+	r.Figures = append(r.Figures, all...)
+	for _, f := range root {
+		r.Table.add(strings.Replace(f.Name, "its square root", "root of RR variance", 1), f.Value, f.Unit)
 	}
 }
 

@@ -37,6 +37,9 @@ func exactRows(o Output) cli.Rows {
 	for _, f := range momentFields(o) {
 		r.Add(f.title(), formatQuantity(f.exact, f.unit))
 	}
+	for _, f := range allFields(o) {
+		r.Add(f.label, formatQuantity(f.exact, f.unit))
+	}
 	AddNotice(&r, cli.CSV, "partial", o.Partial.String())
 	AddNotice(&r, cli.CSV, "handling", o.Handling)
 	return r
@@ -169,7 +172,11 @@ func proofLimits(o Output) (rows [][]string) {
 	case v.Keys != "":
 		rows = [][]string{{"PROOFS", v.Keys + ": whoever made them can forge every proof"}}
 	}
-	return append(rows, []string{"not proven", "that the beats come from a heart, and that none was omitted"})
+	unproven := "that the beats come from a heart, and that none was omitted"
+	if o.AllIntervals != nil {
+		unproven += "; " + declaredSums
+	}
+	return append(rows, []string{"not proven", unproven})
 }
 
 func flagText(f stat.Flag) string {

@@ -45,7 +45,11 @@ func screeningOf(o Output) (s screening, ok bool) {
 	share := rejectedShare(o)
 	s.rate = field{label: "heart_rate", name: displayNames["heart_rate"], exact: rate, unit: "1/min"}
 	s.percent, s.isHigh = chart.Grouped(100*share, 1), share > manyRejected
-	if s.isHigh && !o.Value.Absent() {
+	switch {
+	case !s.isHigh, o.Value.Absent():
+	case o.AllIntervals != nil:
+		s.caution = "The " + spread + " of accepted intervals omits these beats. A poor signal can raise every figure."
+	default:
 		s.caution = "The " + spread + " omits these beats, and is probably too low. " + noiseMayRaise
 	}
 	perMinute, _ := rate.Float()

@@ -1,0 +1,95 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+
+	"statnet/stat"
+)
+
+// A variance or standard deviation of RR intervals may come with the figures of all intervals. Those
+// include irregular beats, so none is named or coded as SDNN. They are not among [fieldsOf]: exports
+// add them after the released rows, and no note about rejected beats applies to them.
+
+// Labels of the figures of all intervals, which are also their names in CSV and their codes in FHIR.
+const (
+	allVarianceLabel = "all_intervals_variance"
+	allStdDevLabel   = "all_intervals_stddev"
+	allRMSSDLabel    = "all_intervals_rmssd"
+)
+
+// declaredSums says what the proofs show of the sums of all intervals.
+const declaredSums = "the sums of rejected intervals are declared, within proven bounds"
+
+// allFields returns the variance or standard deviation of all intervals and their RMSSD, or nil if
+// the result has no such figures.
+func allFields(o Output) []field {
+	all := o.AllIntervals
+	if all == nil {
+		return nil
+	}
+	const note = "with irregular beats"
+	spread := field{label: allVarianceLabel, name: "Variance of all intervals", exact: all.Variance, unit: "ms2", note: note}
+	if o.Statistic == stat.StdDev {
+		spread = field{label: allStdDevLabel, name: "SD of all intervals", exact: all.StdDev, unit: "ms", note: note}
+	}
+	return []field{spread, {label: allRMSSDLabel, name: "RMSSD of all intervals", exact: all.RMSSD, unit: "ms", note: note}}
+}
+
+// allRows returns the terminal's row of all intervals, if the result has them.
+func allRows(o Output) [][]string {
+	fields := allFields(o)
+	if fields == nil {
+		return nil
+	}
+	spread := "variance"
+	if o.Statistic == stat.StdDev {
+		spread = "SD"
+	}
+	return [][]string{{"All intervals", fmt.Sprintf("%s %s, RMSSD %s", spread, fields[0].textWithUnit(), fields[1].textWithUnit())}}
+}
+
+// allFigures returns the page's figures of all intervals, without those that have no value.
+func allFigures(o Output) (out []Figure) {
+	for _, f := range allFields(o) {
+		f.note = ""
+		if f.label != allRMSSDLabel && o.Value.Absent() { // the first figure states the recorded time
+			f.recordedTime = ShortLength(meanRecorded(o))
+		}
+		if !f.exact.Absent() {
+			out = append(out, f.figure())
+		}
+	}
+	return out
+}
+
+// allSums returns the decrypted sums of all intervals for the page.
+func allSums(o Output) []Line {
+	all := o.AllIntervals
+	if all == nil {
+		return nil
+	}
+	return []Line{
+		{Name: "all intervals: count", Text: fmt.Sprint(all.Count)},
+		{Name: "all intervals: sum", Text: fmt.Sprintf("%d ms", all.Sum)},
+		{Name: "all intervals: sum squares", Text: fmt.Sprintf("%d ms2", all.SumOfSquares)},
+		{Name: "all intervals: pairs", Text: fmt.Sprint(all.Pairs)},
+		{Name: "all intervals: sum squared differences", Text: fmt.Sprintf("%d ms2", all.SquaredDifferences)},
+	}
+}
+
+// DescribeWithoutAll returns the line that says why a result lacks the figures of all intervals, or ""
+// if why is empty.
+func DescribeWithoutAll(why string) string {
+	if why == "" {
+		return ""
+	}
+	return "no figures of all intervals: " + why
+}
+
+// NoteWithoutAll adds the note of [DescribeWithoutAll], unless why is empty.
+func (o *Output) NoteWithoutAll(why string) {
+	if o.WithoutAll = DescribeWithoutAll(why); o.WithoutAll != "" {
+		o.Notes = append(slices.Clip(o.Notes), o.WithoutAll)
+	}
+}
