@@ -20,6 +20,8 @@ type attempts struct {
 	last    record.Hash // the newest attempt that was stored
 	failed  map[planKey]error
 	suspect bool // a false plan could explain the failure of the current round
+
+	uncounted []string // ids of the gateways that lack the sums of all intervals
 }
 
 // planKey identifies what a verifier decides about a query. Honest verifiers return equal plans,
@@ -59,8 +61,8 @@ func (q *Querier) attemptAndRetry(ctx context.Context, ask Request) (*Result, er
 	return a, err
 }
 
-// runAttempt registers one QUERY, waits for its END and decrypts the result.
-func (q *Querier) runAttempt(ctx context.Context, ask Request) (*Result, error) {
+// runOnce registers one QUERY, waits for its END and decrypts the result.
+func (q *Querier) runOnce(ctx context.Context, ask Request) (*Result, error) {
 	clock := newStopwatch(q.Now)
 	asked, err := q.register(ctx, ask)
 	if err != nil {
@@ -73,7 +75,7 @@ func (q *Querier) runAttempt(ctx context.Context, ask Request) (*Result, error) 
 	}
 	clock.lap("answer")
 	a, err := q.verifyAndDecrypt(ctx, asked, clock)
-	if errors.Is(err, failure.ErrNoResult) {
+	if errors.Is(err, failure.ErrNoResult) && uncountedIn(err) == nil { // that casts no doubt on the plan
 		ask.attempts.noteFailure(asked.draftQuery, q.lookUp(asked.id).Outcome, err)
 	}
 	return a, err

@@ -153,7 +153,7 @@ func variedEpoch(mean int32) stat.Totals {
 		previous = rr
 	}
 	one.CountRhythm()
-	return one
+	return queriertest.WithEctopy(one)
 }
 
 func (s study) archive(t *testing.T) []byte {

@@ -44,6 +44,7 @@ type StoredQuery struct {
 	Patients      []string    // the named patients; older builds did not store them
 	otherPatients []string    // see Request
 	typed         stat.Period // see Request
+	whyNotAll     string      // see Request
 	covered       plannedEpochs
 	repeatedAs    record.Hash
 	Individual    bool // a cohort query whose result is individual-level data
@@ -77,12 +78,13 @@ type storedRequest struct {
 	Others     []string    `json:"others,omitempty"`
 	Individual bool        `json:"individual,omitempty"`
 	Typed      stat.Period `json:"typed,omitzero"`
+	WhyNotAll  string      `json:"why_not_all,omitempty"`
 	plannedEpochs
 }
 
 // storeQuery writes everything that [Querier.Fetch] needs to decrypt the result later.
 func (q *Querier) storeQuery(r *registeredQuery, secret []byte) error {
-	typed, err := json.Marshal(storedRequest{r.ask.From.UTC(), r.ask.To.UTC(), r.ask.Patients, r.ask.otherPatients, r.plan.Individual, r.ask.typed, r.covered})
+	typed, err := json.Marshal(storedRequest{r.ask.From.UTC(), r.ask.To.UTC(), r.ask.Patients, r.ask.otherPatients, r.plan.Individual, r.ask.typed, r.ask.whyNotAll, r.covered})
 	if err != nil {
 		return fmt.Errorf("encode the requested window: %w", err)
 	}
@@ -118,7 +120,7 @@ func (q *Querier) LoadQuery(id record.Hash) (StoredQuery, error) {
 	text, err := os.ReadFile(filepath.Join(q.queryDir(id), requestName))
 	if err == nil && json.Unmarshal(text, &typed) == nil { // older builds wrote no such file
 		k.From, k.To, k.Patients, k.otherPatients, k.covered = typed.From, typed.To, typed.Patients, typed.Others, typed.plannedEpochs
-		k.Individual, k.typed = typed.Individual, typed.Typed
+		k.Individual, k.typed, k.whyNotAll = typed.Individual, typed.Typed, typed.WhyNotAll
 	}
 	_, err = os.Stat(q.ReceiptOf(id))
 	k.Read = err == nil

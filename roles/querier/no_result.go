@@ -42,6 +42,9 @@ func (q *Querier) noResultError(ctx context.Context, query *fsm.Query) error {
 	if err != nil {
 		return err
 	}
+	if ids := uncountedGateways(query); ids != nil {
+		return failure.Wrap(failure.NotCounted{Gateways: ids}, failure.ErrNoResult)
+	}
 	if query.Outcome == record.OutcomeTooClose {
 		if earlier := q.lookUp(query.Near); earlier != nil {
 			return &retryError{query.ID, q.tooCloseError(ctx, query, earlier)}

@@ -28,7 +28,7 @@ func snapToHours(w Window) (Window, error) {
 // and all cells to a profile. The verifier's plan later closes the cells that it must. It sets
 // rec.Params.
 func (q *Querier) completeSpec(rec *record.Query, spec stat.Spec) (stat.Spec, error) {
-	spec.Rhythm, spec.Undivided = false, false // a repeated query brings the earlier values
+	spec.Rhythm, spec.Undivided, spec.All = false, false, false // a repeated query brings the earlier values
 	if spec.Statistic == stat.Profile {
 		cells, err := stat.Cells(int64(rec.From), int64(rec.To))
 		if err != nil {

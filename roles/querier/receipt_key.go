@@ -25,7 +25,7 @@ func (a *Result) decideOnKey() bool {
 		return false
 	case !a.Report.IsDecryptionProven():
 		warning = keyNeedsProofs
-	case a.Result.Patients.Hidden():
+	case a.Result.Patients.Hidden(), a.hidesAll():
 		warning = keyShowsCohort
 	case a.Result.HidesBins():
 		warning = keyShowsCounts

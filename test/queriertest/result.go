@@ -59,5 +59,12 @@ func OneHour(around int32) stat.Totals {
 		prev = rr
 	}
 	one.REJ, one.OBS = 12, 3550
+	return WithEctopy(one)
+}
+
+// WithEctopy returns totals whose sums of all intervals have two more than the accepted ones: 500 ms, and
+// then 1100 ms. At least two beats must have been rejected.
+func WithEctopy(one stat.Totals) stat.Totals {
+	one.All = stat.Moments{N: one.N + 2, S1: one.S1 + 1600, S2: one.S2 + 500*500 + 1100*1100, M: one.M + 1, D2: one.D2 + 600*600}
 	return one
 }

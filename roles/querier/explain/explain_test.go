@@ -44,6 +44,7 @@ func examples() []failure.Kind {
 		failure.NotFetched{}, failure.NotFetched{Expired: true, Receipt: "receipt.tar"}, failure.Interrupted{}, failure.Interrupted{Query: record.Hash{1}},
 
 		failure.CheckFailed{}, failure.NoStays{}, failure.TooFewStays{}, failure.TooFewRecorded{}, failure.NothingReadable{Missing: late}, failure.NotRetried{Attempt: failure.Overlap{}},
+		failure.NotCounted{Gateways: []string{"gw-1"}},
 	}
 	for o := record.OutcomeCohortTooSmall; o <= record.OutcomeCellTooSmall; o++ {
 		query := &fsm.Query{Outcome: o, Record: &record.Query{}, Tallies: []*fsm.Tally{{TallyBody: &record.TallyBody{}}}}

@@ -43,6 +43,8 @@ func aboutResult(kind failure.Kind, cause error) wording {
 		return tooFewRecorded(k)
 	case failure.BeforeUpgrade:
 		return beforeUpgrade(k)
+	case failure.NotCounted:
+		return notCounted(k)
 	case failure.NotRetried:
 		return wordingOf(k.Attempt, cause).advising("repeat the query: disclosure control then suppresses what it must, or says what to query instead")
 	}
@@ -66,6 +68,15 @@ func beforeUpgrade(k failure.BeforeUpgrade) wording {
 	return wording{
 		terminal: Text{"query " + id + " was " + before, "it ended as " + outcome.String() + notDecrypted, "repeat the query"},
 		page:     Text{What: "This was " + before, Next: "repeat the query"},
+	}
+}
+
+func notCounted(k failure.NotCounted) wording {
+	const next = "repeat the query: it then gives the figures of accepted intervals"
+	cause := "all intervals were not counted for all of the window at " + strings.Join(k.Gateways, ", ")
+	return wording{
+		terminal: Text{"the query was interrupted before its second attempt", cause, next},
+		page:     Text{What: "The query was interrupted before its second attempt", Next: next},
 	}
 }
 

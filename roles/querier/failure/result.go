@@ -75,6 +75,13 @@ type NotRetried struct {
 	Attempt Kind
 }
 
+// NotCounted is an attempt that gateways have declined because they lack the sums of all intervals for a
+// part of its window. The querier repeats it without them, unless it only fetches the result.
+type NotCounted struct {
+	unavailable
+	Gateways []string // ids
+}
+
 // ClassOfOutcome returns the class of a query that ended without a result.
 func ClassOfOutcome(o record.Outcome) Class {
 	switch o {

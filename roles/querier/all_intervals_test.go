@@ -1,0 +1,56 @@
+package querier
+
+import (
+	"strings"
+	"testing"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/stat"
+	"statnet/test/fsmtest"
+	"statnet/test/must"
+)
+
+// playedCluster returns a cluster without proofs in which two of three gateways answer.
+func playedCluster(t *testing.T, o fsmtest.Options) (*fakeCluster, *fsmtest.Real, *Querier) {
+	t.Helper()
+	l := fsmtest.New(t, o)
+	world := fsmtest.NewReal(l)
+	w, q := fakeClusterOf(t, l)
+	w.Blobs = world.Blobs
+	w.OnQuery = func(id record.Hash) { w.Change(func(*fsmtest.Ledger) { w.play(world, id) }) }
+	return w, world, q
+}
+
+func varianceOfLastHour(q *Querier) Request {
+	ask := lastHour(q)
+	ask.Spec.Statistic = stat.Variance
+	return ask
+}
+
+func TestAVarianceUnderProtocol7HasNoNewFigures(t *testing.T) {
+	_, _, q := playedCluster(t, fsmtest.Options{Protocol: 7, Statistics: "variance, rmssd"})
+	a, err := q.Run(t.Context(), varianceOfLastHour(q))
+	must.OK(t, err)
+	must.Equal(t, string(a.Query.Record.Params), "v1 rr")
+	must.ContainsIf(t, printedAs(t, cli.JSON, q.output(a)), "all_intervals", false)
+	for _, format := range []cli.Format{cli.Table, cli.CSV, cli.JSON} {
+		text := printedAs(t, format, q.output(a))
+		must.ContainsIf(t, text, "all intervals", fsm.AllIntervals.IsKnown())
+		must.ContainsIf(t, text, "the ledger awaits its upgrade", fsm.AllIntervals.IsKnown())
+	}
+}
+
+// Default policies, "all statistics" in a grant and the dashboard's choices follow these lists.
+func TestTheListsOfStatisticsStay(t *testing.T) {
+	released := strings.Fields(`count sum mean variance stddev rmssd pnn50 cv min max median quantile histogram summary
+		arrhythmia burden profile series course`)
+	var names []string
+	for _, s := range stat.Statistics() {
+		names = append(names, string(s))
+	}
+	must.Equal(t, names, released)
+	must.Equal(t, config.Statistics(), released)
+}
