@@ -76,9 +76,11 @@ func dryRun(ctx context.Context, w io.Writer, q *querier.Querier, ask querier.Re
 // describePlan returns the JSON form of a forecast.
 func describePlan(q *querier.Querier, f *querier.Forecast) (Plan, error) {
 	kind := he.KindTruncated
-	if q.Cluster.Proofs.On() {
-		kind = he.KindCiphertext
-	}
+	q.Ledger.View(func(s *fsm.State) {
+		if q.Cluster.Proofs.On() && s.ProofSystem() != record.ProofAllIntervals { // see [fsm.Query.Truncated]
+			kind = he.KindCiphertext
+		}
+	})
 	size, err := q.HE.Size(kind, fsm.K)
 	if err != nil {
 		return Plan{}, err
@@ -103,6 +105,7 @@ func describePlan(q *querier.Querier, f *querier.Forecast) (Plan, error) {
 	if q.Cluster.Proofs.On() {
 		out.Proof = record.ProofSize
 	}
+	out.describeAllIntervals(d)
 	if d.Spec.Statistic == stat.Course {
 		out.describeCourse(d, isDivided)
 	}
@@ -144,6 +147,17 @@ func (out *Plan) verdictText() string {
 		return out.Partial.String()
 	}
 	return "The query would be answered in full if its gateways and the servers answer."
+}
+
+// describeAllIntervals says that the querier would get the sums of all intervals, or why she would not.
+func (out *Plan) describeAllIntervals(d querier.Draft) {
+	if d.Spec.All {
+		querierLearns := &out.Learns[len(out.Learns)-1]
+		querierLearns.What += ", also those of all intervals"
+	}
+	if line := report.DescribeWithoutAll(d.WhyNotAll); line != "" {
+		out.Warnings = append(out.Warnings, line)
+	}
 }
 
 // describeCourse adapts the plan to a course, which is sealed to the querier instead of aggregated.
