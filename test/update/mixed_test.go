@@ -8,13 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/test/harness"
 	"statnet/test/must"
 )
 
-// TestRollingUpdateFromProtocol7 updates a cluster that already has this build's protocol version, and
+// TestRollingUpdateFromProtocol7 updates a cluster that has a protocol version that this build serves, and
 // in which one patient was moved and one was discharged. Queries never pause, so after each machine the
-// queriers of both builds must get the earlier sums. At the end, every node returns to the release.
+// queriers of both builds must get the earlier sums. Every node also returns to the release.
 func TestRollingUpdateFromProtocol7(t *testing.T) {
 	rollingUpdate(t, harness.Protocol7Release, updateWithoutPause, "v1", "s1", "gw-1", "v2", "s2", "v3", "gw-2", "s3", "v4")
 }
@@ -52,7 +53,15 @@ func updateWithoutPause(t *testing.T, u *rolling) {
 	// The policy limits the repeats of a query, so each window begins one epoch later. All of them
 	// begin before the recordings.
 	from := u.results[0].Window.From
+	isUpgraded := fsm.IsOutdated(fsm.OldestServed)
 	for i, n := range u.nodes {
+		if isUpgraded && i == len(u.nodes)-1 { // the last verifier, before which going back is possible
+			from = from.Add(harness.Epoch)
+			u.goBack(t, from)
+			u.Replace(harness.Binary, u.nodes...)
+			u.checkUpdated(t)
+			return
+		}
 		u.Replace(harness.Binary, n)
 		u.record(u.gateways...)
 		from = from.Add(harness.Epoch)
@@ -62,10 +71,14 @@ func updateWithoutPause(t *testing.T, u *rolling) {
 		}
 	}
 	u.checkUpdated(t)
+	u.goBack(t, from.Add(harness.Epoch))
+}
 
+// goBack returns every node to the release, and repeats the first query from the given time.
+func (u *rolling) goBack(t *testing.T, from time.Time) {
 	u.Replace(u.old, u.nodes...)
 	u.record(u.gateways...)
-	u.bothBuildsAnswer(t, from.Add(harness.Epoch))
+	u.bothBuildsAnswer(t, from)
 }
 
 // bothBuildsAnswer repeats the first query with another start of its window, once with each build. It

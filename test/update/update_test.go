@@ -176,7 +176,7 @@ func updateFromProtocol4(t *testing.T, u *rolling) {
 		}
 	}
 	if u.dead != "" {
-		u.says(fmt.Sprintf("rules %d begin when all 4 verifiers know them; no answer: %s", fsm.Version, u.dead), "status")
+		u.says(fmt.Sprintf("rules %d begin when all 4 verifiers know them; no answer: %s", fsm.OldestServed, u.dead), "status")
 		u.Replace(harness.Binary, u.dead)
 	}
 	u.finish(t, "install the newer statnet again")

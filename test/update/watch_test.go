@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -126,11 +127,17 @@ type asking struct {
 // askAlways asks until stop. It counts the results that have the given exit code and include every
 // gateway, and each of them must have the wanted sums.
 func (u *rolling) askAlways(exit int, want string, args ...string) *asking {
-	a := &asking{}
-	args = append([]string{"query", "--config", u.File("dr-a"), "--data-dir", filepath.Join(u.T.TempDir(), "asking")}, args...)
+	return u.askEach(exit, want, func(int) []string { return args })
+}
+
+// askEach is [rolling.askAlways] with arguments that depend on the number of the attempt.
+func (u *rolling) askEach(exit int, want string, args func(attempt int) []string) *asking {
+	a, attempts := &asking{}, 0
+	query := []string{"query", "--config", u.File("dr-a"), "--data-dir", filepath.Join(u.T.TempDir(), "asking")}
 	a.stop = testkit.Run(u.T, func(ctx context.Context) error {
 		for last := time.Now(); clock.Sleep(ctx, 500*time.Millisecond); {
-			out, _, code := program.Run(harness.MaxWait, harness.Binary, args...)
+			attempts++
+			out, _, code := program.Run(harness.MaxWait, harness.Binary, slices.Concat(query, args(attempts))...)
 			var got harness.Answer
 			err := json.Unmarshal([]byte(out), &got)
 			if code != exit || got.Gateways.Included < got.Gateways.Asked {

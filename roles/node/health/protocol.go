@@ -92,7 +92,7 @@ func (c *Cluster) isUpgradePending() bool {
 
 // adviseAbout returns what ends the wait for some nodes.
 func adviseAbout(awaited node.Awaited) string {
-	advice := "Queries continue. Install the newest statnet on those machines, in any order, and restart their services"
+	advice := "This wait pauses no query. Install the newest statnet on those machines, in any order, and restart their services"
 	paths := slices.Concat(awaited.TooOld, awaited.Unheard)
 	hasRole := func(role string) bool {
 		return slices.ContainsFunc(paths, func(p string) bool { return strings.HasPrefix(p, role+"/") })
