@@ -23,13 +23,22 @@ const cacheVariable = "STATNET_ZK_CACHE"
 // KeyCache returns the folder in which test keys are cached between runs.
 func KeyCache() (string, error) {
 	if dir := os.Getenv(cacheVariable); dir != "" {
-		return filepath.Abs(dir)
+		return filepath.Abs(filepath.Clean(dir) + cacheSuffix())
 	}
 	base, err := os.UserCacheDir()
 	if err != nil {
 		return "", fmt.Errorf("find a folder for the test keys, e.g. %s=/var/tmp/statnet-proofs: %w", cacheVariable, err)
 	}
-	return filepath.Join(base, "statnet", "proofs"), nil
+	return filepath.Join(base, "statnet", "proofs") + cacheSuffix(), nil
+}
+
+// cacheSuffix gives a build with the tag next its own folder. [zk.Insecure] would otherwise replace
+// the keys that another build is using.
+func cacheSuffix() string {
+	if zk.System == zk.System3 {
+		return "-next"
+	}
+	return ""
 }
 
 // TestKeys runs a single-party trusted setup under dir unless its keys are

@@ -16,9 +16,9 @@ func KeyCache(t testing.TB) string {
 		t.Skip("needs proving keys of full size")
 	}
 	if dir := os.Getenv("STATNET_ZK_CACHE"); dir != "" {
-		return dir
+		return filepath.Clean(dir) + keyCacheSuffix
 	}
 	base, err := os.UserCacheDir()
 	must.OK(t, err)
-	return filepath.Join(base, "statnet", "proofs")
+	return filepath.Join(base, "statnet", "proofs") + keyCacheSuffix
 }
