@@ -29,6 +29,9 @@ func (s *State) validateGenesis(index uint64, e record.Envelope, g *record.Genes
 	if IsUnknown(g.FSM) {
 		return nil, newerVersionError(g.FSM)
 	}
+	if err := checkProofSystemIn(g.FSM, record.TypeGenesis, s.ProofSystem()); err != nil {
+		return nil, err
+	}
 	want := Genesis(s.settings.cluster, g.UnixMS)
 	want.Previous, want.FSM = g.Previous, cmp.Or(g.FSM, 1)
 	if enc, err := record.Encode(want); err != nil || string(enc) != string(e.PayloadBytes) {

@@ -82,6 +82,33 @@ func (cfg *settings) proofSystem() string {
 	return cmp.Or(cfg.cluster.Proofs.System, record.ProofGroth16)
 }
 
+// NewestProofSystem returns the proof system of which a ceremony should make keys for this ledger.
+func (s *State) NewestProofSystem() string {
+	if s.Has(ThirdProofSystem) {
+		return record.ProofAllIntervals
+	}
+	return record.ProofRhythm
+}
+
+// checkProofSystemIn refuses a GENESIS or ROSTER whose proof system a protocol version lacks.
+func checkProofSystemIn(version uint64, t record.Type, system string) error {
+	switch {
+	case system != record.ProofAllIntervals, ThirdProofSystem.In(version):
+		return nil
+	case ThirdProofSystem.IsKnown():
+		return refuse(Malformed, "%s: proof system %q needs protocol version %d, the ledger has %d", t, system, ThirdProofSystem.Since(), version)
+	}
+	return refuse(Malformed, "%s: proof system %q", t, system)
+}
+
+// checkNextProofSystem refuses a ROSTER whose keys cannot follow the current ones.
+func (s *State) checkNextProofSystem(system string) error {
+	if now := s.ProofSystem(); now == record.ProofAllIntervals && system != now {
+		return refuse(Unsupported, "ROSTER: keys of %.32q cannot open the commitments of %q", system, now)
+	}
+	return checkProofSystemIn(s.d.Protocol, record.TypeRoster, system)
+}
+
 // checkWindowProvable refuses a query that would be answered without proofs under a key that
 // protects proven results. Decrypting one malformed ciphertext could disclose that key.
 func (s *State) checkWindowProvable(q *record.Query) error {
@@ -170,4 +197,16 @@ func (s *State) AllFrom() uint64 { return s.d.AllFrom }
 func (s *State) CountsAll() bool {
 	hasOlderKeys := s.Proofs() && s.ProofSystem() != record.ProofAllIntervals
 	return s.Has(AllIntervals) && !hasOlderKeys
+}
+
+// updateAllFrom follows a ROSTER, and moves [State.AllFrom] to the next epoch if [State.CountsAll]
+// has become true with it. That is the upgrade of a cluster without proofs, or the replacement of
+// older keys. They have proven no epoch that begins after ledger time; see [State.checkEpoch].
+//
+// The first keys of a cluster leave the time as it is, even if they cover the past: a gateway
+// computes what it commits to from the stored beats.
+func (s *State) updateAllFrom(countedBefore bool) {
+	if !countedBefore && s.CountsAll() {
+		s.d.AllFrom, s.d.AllCut = epochEnd(s.d.LedgerMS/1000), s.d.TimeCut
+	}
 }

@@ -1,6 +1,9 @@
 package record
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // FaultMode is the fault model that the verifiers' quorum satisfies.
 type FaultMode uint8
@@ -247,7 +250,7 @@ func (b *RosterBody) checkProofKeys() error {
 		return malformed("ROSTER: proofs from %d s, which is no multiple of %d s", b.From, WindowGrain)
 	case b.From > maxSeconds:
 		return malformed("ROSTER: proofs from %d s, limit %d", b.From, uint64(maxSeconds))
-	case b.System != "" && b.System != ProofRhythm:
+	case !slices.Contains([]string{"", ProofRhythm, ProofAllIntervals}, b.System):
 		return malformed("ROSTER: proof system %.32q", b.System)
 	}
 	return nil

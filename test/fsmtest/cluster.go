@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/crypto/pki"
@@ -25,6 +26,8 @@ type Options struct {
 	CrashOnly                 bool
 	Proofs                    bool // enable proofs, with a manifest that names no real keys
 	Protocol                  int  // protocol version in GENESIS; 0 means the newest
+
+	ProofSystem string // with Proofs; "" means the newest that Protocol allows
 
 	Statistics string // that dr-a may ask for; mean and variance if empty
 }
@@ -107,11 +110,7 @@ func ClusterYAML(o Options) []byte {
 			i, 7100+i, 7200+i, pub(p), pub(p+" cosign"), i)
 	}
 	if o.Proofs {
-		system := record.ProofRhythm
-		if o.Protocol == 1 || o.Protocol == 2 {
-			system = record.ProofGroth16
-		}
-		fmt.Fprintf(&b, "proofs: {manifest: %s, system: %s}\n", strings.Repeat("cd", 32), system)
+		fmt.Fprintf(&b, "proofs: {manifest: %s, system: %s}\n", strings.Repeat("cd", 32), o.proofSystem())
 	}
 	b.WriteString("servers:\n")
 	for i := 1; i <= o.Servers; i++ {
@@ -137,4 +136,16 @@ func ClusterYAML(o Options) []byte {
 	fmt.Fprintf(&b, "cohorts:\n  - {id: ward-a, patients: [%s]}\n  - {id: room-1, patients: [p-0001, p-0002]}\n", strings.Join(all, ", "))
 	fmt.Fprintf(&b, "policy:\n  - {querier: dr-a, statistics: [%s], signals: [rr], cohorts: [ward-a, room-1], patients: [p-0001], min_cohort: %d, purpose: clinical, max_repeats: 300}\n", cmp.Or(o.Statistics, "mean, variance"), o.MinCohort)
 	return []byte(b.String())
+}
+
+func (o Options) proofSystem() string {
+	switch {
+	case o.ProofSystem != "":
+		return o.ProofSystem
+	case o.Protocol == 1 || o.Protocol == 2:
+		return record.ProofGroth16
+	case fsm.ThirdProofSystem.In(cmp.Or(uint64(o.Protocol), fsm.Version)):
+		return record.ProofAllIntervals
+	}
+	return record.ProofRhythm
 }

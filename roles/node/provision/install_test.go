@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/crypto/zk"
 	"statnet/test/must"
@@ -46,7 +47,7 @@ func TestInstallProofs(t *testing.T) {
 		t.Fatalf("InstallProofs = %x, %v, want %x", manifest, err, want)
 	}
 	cluster, err := config.ReadCluster(filepath.Join(w.Dir, ClusterFile))
-	if err != nil || !cluster.Proofs.On() || cluster.Proofs.System != zk.System || [32]byte(cluster.Proofs.Manifest) != manifest {
+	if err != nil || !cluster.Proofs.On() || cluster.Proofs.System != zk.System2 || [32]byte(cluster.Proofs.Manifest) != manifest {
 		t.Fatalf("cluster.yaml: proofs %v, %v", cluster.Proofs, err)
 	}
 	for _, n := range w.Nodes {
@@ -113,5 +114,24 @@ func TestAnInterruptedInstallationIsRepeated(t *testing.T) {
 		if err != nil || !node.Proofs.Insecure {
 			t.Errorf("%s: proofs %+v, %v, want test keys", n.Path(), node.Proofs, err)
 		}
+	}
+}
+
+// TestInstallProofsNamesTheKeysOwnSystem installs keys whose manifest has each version. A build
+// refuses those that its ledgers cannot have.
+func TestInstallProofsNamesTheKeysOwnSystem(t *testing.T) {
+	for i, system := range []string{zk.System1, zk.System2, zk.System3} {
+		w, keys := mustWrite(t, small), fakeKeys(t)
+		testkit.Write(t, filepath.Join(keys, manifestFile), strings.Replace(fakeManifest, `"version": 2`, fmt.Sprint(`"version": `, i+1), 1))
+		_, refusal := InstallProofs(w.Dir, keys, false)
+		cluster, err := config.ReadCluster(filepath.Join(w.Dir, ClusterFile))
+		must.OK(t, err)
+		if system == zk.System3 && !fsm.ThirdProofSystem.IsKnown() {
+			must.Contains(t, fmt.Sprint(refusal), "proofs.system")
+			must.Equal(t, cluster.Proofs.On(), false)
+			continue
+		}
+		must.OK(t, refusal)
+		must.Equal(t, cluster.Proofs.System, system)
 	}
 }
