@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node"
@@ -13,6 +14,8 @@ import (
 
 // maxSince is the age of the oldest heartbeats that gateways commit to.
 const maxSince = config.Duration(7 * 24 * time.Hour)
+
+const minuteLayout = "2006-01-02 15:04 MST"
 
 func runCommand() *cobra.Command {
 	since := config.Duration(24 * time.Hour)
@@ -46,7 +49,13 @@ are activated at once, provided that the nodes accept them.`,
 				return err
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "manifest %x\nleaf %d\nOK: results have proofs for data recorded from %s on\n",
-				body.Manifest, leaf, time.Unix(int64(body.From), 0).Format("2006-01-02 15:04 MST"))
+				body.Manifest, leaf, time.Unix(int64(body.From), 0).Format(minuteLayout))
+			if !fsm.ThirdProofSystem.IsKnown() {
+				return nil
+			}
+			if err := printAllIntervals(cmd.Context(), n, leaf, cmd.OutOrStdout()); err != nil {
+				progressPrinter(cmd)("warning: the keys are active, but the ledger could not be read again: " + err.Error())
+			}
 			return nil
 		},
 	}

@@ -27,8 +27,8 @@ var pinned = map[string]map[Circuit]string{
 	},
 }
 
-// Pin returns the SHA-256 of the constraints of a circuit of [System], without compiling it.
-func Pin(c Circuit) [32]byte {
-	h, _ := parseHash(pinned[System][c]) // TestCircuitsArePinned checks the constants
+// Pin returns the SHA-256 of the constraints of a proof system's circuit, without compiling it.
+func Pin(system string, c Circuit) [32]byte {
+	h, _ := parseHash(pinned[system][c]) // TestCircuitsArePinned checks the constants
 	return h
 }

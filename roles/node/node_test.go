@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"statnet/config"
+	"statnet/crypto/zk"
 	"statnet/roles/node"
 	"statnet/roles/node/provision"
 	"statnet/test/fsmtest"
@@ -128,6 +129,7 @@ func TestOpenProofs(t *testing.T) {
 		{"other keys than cluster.yaml's", provision.Proofs{Manifest: other, File: file, Insecure: true}, nil, "proofs.manifest"},
 		{"no such file", provision.Proofs{Manifest: manifest, File: filepath.Join(t.TempDir(), "manifest.json"), Insecure: true}, nil, "manifest.json"},
 		{"no keys", provision.Proofs{Manifest: manifest, File: file, Insecure: true}, func(f *files) { f.Node.Proofs.Manifest = "" }, "required for role verifier"},
+		{"another proof system than cluster.yaml's", provision.Proofs{Manifest: manifest, File: file, Insecure: true}, func(f *files) { f.Cluster.Proofs.System = zk.System1 }, "cluster.yaml says " + zk.System1},
 		{"keys in a cluster without proofs", provision.Proofs{}, func(f *files) { f.Node.Proofs.Manifest = file }, "has no proofs"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

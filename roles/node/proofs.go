@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,6 +46,9 @@ func (n *Node) openProofs() error {
 		RequireLagrange: p.Automatic(), CheckedDir: n.checkedKeysDir(), BootID: host.BootID()})
 	if err != nil {
 		return fmt.Errorf("proofs.manifest %s: %w", p.Manifest, err)
+	}
+	if named := cmp.Or(n.Cluster.Proofs.System, zk.System1); keys.System() != named { // the approvers of a ROSTER check later keys
+		return fmt.Errorf("proofs.manifest %s: these are keys of %s, and cluster.yaml says %s", p.Manifest, keys.System(), named)
 	}
 	if keys.Insecure() && !p.Insecure {
 		return fmt.Errorf("proofs.manifest %s: these are test keys, and whoever made them can forge every proof; make keys with statnet ceremony, or accept that with proofs: {manifest: %s, insecure: true}",

@@ -42,9 +42,11 @@ var wardFaults = []Fault{
 	{"the squares of a former patient are never protected", "chain/disclosure",
 		"return one.end <= a.KnownBefore(one.patient)", "return 0 < a.KnownBefore(one.patient)", "chain/disclosure", "TestSquaresProtectAFormerPatient"},
 	{"a verifier may begin a ceremony of older circuits", "roles/node/contributor",
-		"if !h.IsCurrent(c.Circuits) {", "if false {", "roles/node/contributor", "TestAVerifierCannotBeginAnOlderCeremony"},
+		"if !slices.ContainsFunc(c.Circuits, h.IsCurrent) {", "if false {", "roles/node/contributor", "TestAVerifierCannotBeginAnOlderCeremony"},
 	{"a verifier may activate an older proof system", "roles/node/contributor",
-		"if b.System != zk.System {", "if b.System != zk.System && false {", "roles/node/contributor", "TestAVerifierCannotActivateOlderCircuits"},
+		"if !slices.Contains(automaticSystems, b.System) {", "if false {", "roles/node/contributor", "TestAVerifierCannotActivateOlderCircuits"},
+	{"a ledger of version 7 accepts keys of the third proof system", "chain/fsm",
+		"case system != record.ProofAllIntervals, ThirdProofSystem.In(version):", "case true:", "chain/fsm", "TestVersion7RefusesTheThirdProofSystem"},
 	{"a turn stores files that no transcript has", "crypto/zk/ceremony",
 		"return t.complete(RoundReveal) && slices.Contains(derived, f.Name)", "return len(derived) > 0", "roles/node/contributor", "TestATurnCannotFillTheDisk"},
 

@@ -34,19 +34,34 @@ type Setting struct {
 }
 
 // Full compiles the circuits of this version. A ceremony that was begun for the
-// first release's circuits can still be continued.
-func Full() (*Setting, error) {
-	s, err := compile(zk.System)
-	if err == nil {
-		s.before = func() (*Setting, error) { return compile(zk.System1) }
+// circuits of an older proof system can still be continued and verified.
+func Full() (*Setting, error) { return compile(zk.System) }
+
+// predecessors maps each proof system to the one before it.
+var predecessors = map[string]string{zk.System3: zk.System2, zk.System2: zk.System1}
+
+// For returns the setting of a proof system, which must be that of s or an older one.
+func (s *Setting) For(system string) (*Setting, error) {
+	if s.system == system {
+		return s, nil
 	}
-	return s, err
+	if s.before == nil {
+		return nil, fmt.Errorf("this build holds no ceremony for the proof system %.32q", system)
+	}
+	older, err := s.before()
+	if err != nil {
+		return nil, err
+	}
+	return older.For(system)
 }
 
 func compile(system string) (*Setting, error) {
 	s := &Setting{system: system, write: func(dir string, transcript Hash, keys map[zk.Circuit]zk.KeyPair) (Hash, error) {
 		return zk.WriteKeys(dir, system, Origin, transcript, keys)
 	}}
+	if older, ok := predecessors[system]; ok {
+		s.before = func() (*Setting, error) { return compile(older) }
+	}
 	for _, name := range zk.Circuits() {
 		ccs, err := zk.Compile(system, name)
 		if err != nil {
@@ -80,10 +95,10 @@ func (s *Setting) Describe() ([]Circuit, error) {
 	return out, nil
 }
 
-// Pinned returns the names and digests that [Full] would describe, without compiling the circuits.
-func Pinned() (out []Circuit) {
+// Pinned returns the names and digests of a proof system's circuits, without compiling them.
+func Pinned(system string) (out []Circuit) {
 	for _, name := range zk.Circuits() {
-		out = append(out, Circuit{Name: string(name), CCS: zk.Pin(name)})
+		out = append(out, Circuit{Name: string(name), CCS: zk.Pin(system, name)})
 	}
 	return out
 }

@@ -122,9 +122,11 @@ func (c *Contributor) runAutomatic(ctx context.Context) {
 	}
 	var keys *Keys
 	compute := func() (err error) {
-		cluster := c.cluster()
+		var cluster *config.Cluster
+		var system string
+		c.View(func(s *fsm.State) { cluster, system = s.Cluster(), s.NewestProofSystem() })
 		if err = clearUnlessResumable(co.Dir, cluster); err == nil {
-			keys, err = co.Run(ctx, cluster)
+			keys, err = co.Run(ctx, cluster, system)
 		}
 		return err
 	}

@@ -99,10 +99,16 @@ const s1, v1, v2, op1 = "server/s1", "verifier/v1", "verifier/v2", "operator/op-
 
 func newContributorGroup(t *testing.T) *contributorGroup {
 	t.Helper()
+	return newContributorGroupAt(t, fsm.Version)
+}
+
+// newContributorGroupAt returns a group whose ledger begins with the given protocol version.
+func newContributorGroupAt(t *testing.T, protocol int) *contributorGroup {
+	t.Helper()
 	if testing.Short() {
 		t.Skip("holds a small ceremony")
 	}
-	l := fsmtest.New(t, fsmtest.Options{Servers: 1, Threshold: 1, Verifiers: 2, Quorum: 2, CrashOnly: true, Gateways: 1})
+	l := fsmtest.New(t, fsmtest.Options{Servers: 1, Threshold: 1, Verifiers: 2, Quorum: 2, CrashOnly: true, Gateways: 1, Protocol: protocol})
 	w := &contributorGroup{t: t, ledger: l.Live(), origin: l.State.Origin(), created: time.UnixMilli(int64(l.NowMS)), set: toySetting(t), nodes: map[string]*wardNode{}}
 	w.history.Store(uint32(wire.HistoryProvable))
 	written := wardtest.Write(t, provision.Spec{Servers: 1, Verifiers: 2, Gateways: 1, Patients: 1}) // for its certificates
@@ -131,8 +137,9 @@ func (w *contributorGroup) start(paths ...string) {
 	for _, path := range paths {
 		n, signer, log := w.nodes[path], fsmtest.Signer(path), slog.New(slog.DiscardHandler)
 		dir := n.opened.Config.DataDir
-		circuits, err := w.set.Describe()
+		toy, err := w.set.Describe()
 		must.OK(w.t, err)
+		circuits := append(automaticCircuits(), toy)
 		c := New(Config{
 			Circuits: circuits, Dir: dir, Origin: w.origin, Signer: signer, View: w.ledger.View, Log: log, Automatic: !n.manual, Created: w.created,
 			Keys: proofkeys.New(proofkeys.Config{Dir: filepath.Join(dir, "proofs"), Insecure: true}), Insecure: true,
@@ -305,7 +312,7 @@ func TestAnOperatorTurnsProofsOnWhereTheyAreBlocked(t *testing.T) {
 	w.start(s1, v2, v1)
 	w.awaitProgress("blocked")
 	co, cluster := w.coordinator(op1, t.TempDir()), w.nodes[v1].cluster()
-	keys, err := co.Run(t.Context(), cluster)
+	keys, err := co.Run(t.Context(), cluster, zk.System)
 	must.OK(t, err)
 	from := uint64(w.created.Unix()) / record.WindowGrain * record.WindowGrain
 	var body *record.RosterBody

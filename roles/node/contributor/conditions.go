@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"statnet/chain/fsm"
@@ -31,6 +33,18 @@ const (
 
 // newestFile, in the data directory, holds the newest transcript that the node has acted on.
 const newestFile = "ceremony.newest"
+
+// automaticSystems are the proof systems of an automatic ceremony. The second system remains, because
+// the ledger's upgrade may still wait, or may have happened during the ceremony.
+var automaticSystems = slices.Compact([]string{zk.System2, zk.System})
+
+// automaticCircuits returns the circuits of each of [automaticSystems].
+func automaticCircuits() (all [][]ceremony.Circuit) {
+	for _, system := range automaticSystems {
+		all = append(all, ceremony.Pinned(system))
+	}
+	return all
+}
 
 // coordinatorOf returns the path of the verifier that runs an automatic ceremony.
 func coordinatorOf(c *config.Cluster) string { return config.RoleVerifier + "/" + c.Verifiers[0].ID }
@@ -101,8 +115,8 @@ func (c *Contributor) checkAutomaticActivation(b record.RosterBody) error {
 	if b.From != 0 {
 		return wire.NewError(wire.CodeNotAllowed, "a verifier must activate proofs for all heartbeats")
 	}
-	if b.System != zk.System {
-		return wire.NewError(wire.CodeNotAllowed, "a verifier must activate the proof system %s", zk.System)
+	if !slices.Contains(automaticSystems, b.System) {
+		return wire.NewError(wire.CodeNotAllowed, "a verifier must activate the proof system %s", strings.Join(automaticSystems, " or "))
 	}
 	if !c.hasComputed(b) {
 		return wire.NewError(wire.CodeNotAllowed, "this node has not computed keys %x itself, and accepts no test keys from a verifier", b.Manifest[:8])
@@ -113,7 +127,7 @@ func (c *Contributor) checkAutomaticActivation(b record.RosterBody) error {
 // checkCurrentCeremony returns an error for an earlier format or other circuits. Only an operator may
 // continue such a ceremony, because its keys prove less or cannot be checked by a gateway.
 func (c *Contributor) checkCurrentCeremony(h ceremony.Head) error {
-	if !h.IsCurrent(c.Circuits) {
+	if !slices.ContainsFunc(c.Circuits, h.IsCurrent) {
 		return wire.NewError(codeBlocked, "the ceremony does not have the format and circuits of the build on %s", c.Signer.Path())
 	}
 	return nil

@@ -169,7 +169,7 @@ func TestReplayKeepsTheKeys(t *testing.T) {
 // asks is the body of a record that starts keys now.
 func (f *fixture) asks(t *testing.T, manifest record.Hash, change func(*record.RosterBody)) []byte {
 	t.Helper()
-	b := record.RosterBody{Seq: 1, Kind: record.RosterProofs, Manifest: manifest[:], System: record.ProofRhythm, From: f.l.NowMS / 1000 / record.WindowGrain * record.WindowGrain}
+	b := record.RosterBody{Seq: 1, Kind: record.RosterProofs, Manifest: manifest[:], System: zk.System, From: f.l.NowMS / 1000 / record.WindowGrain * record.WindowGrain}
 	if change != nil {
 		change(&b)
 	}

@@ -98,8 +98,10 @@ func (c *Coordinator) TestKeys() (*Keys, error) {
 
 // Run starts or resumes the ceremony, and returns the keys that all contributors have computed. An error
 // that matches [ceremony.ErrTranscript] means that the ceremony cannot be finished.
-func (c *Coordinator) Run(ctx context.Context, cluster *config.Cluster) (*Keys, error) {
-	cer, err := c.open(cluster)
+//
+// A new ceremony is for the given proof system; see [fsm.State.NewestProofSystem]. A resumed one keeps its own.
+func (c *Coordinator) Run(ctx context.Context, cluster *config.Cluster, system string) (*Keys, error) {
+	cer, err := c.open(cluster, system)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrFolder, err)
 	}
@@ -126,18 +128,26 @@ func (c *Coordinator) Run(ctx context.Context, cluster *config.Cluster) (*Keys, 
 	}
 }
 
-func (c *Coordinator) open(cluster *config.Cluster) (*ceremony.Ceremony, error) {
+func (c *Coordinator) open(cluster *config.Cluster, system string) (*ceremony.Ceremony, error) {
 	cer, err := ceremony.Open(c.Dir, c.Setting, c.Print)
 	if errors.Is(err, os.ErrNotExist) {
-		var set *ceremony.Setting
-		if set, err = c.Setting(); err == nil {
-			cer, err = ceremony.Begin(c.Dir, set, cluster.Name, Contributors(cluster), c.Print)
-		}
+		cer, err = c.begin(cluster, system)
 	}
 	if err != nil {
 		return nil, err
 	}
 	return cer, CheckRoster(cer.Head(), cluster)
+}
+
+func (c *Coordinator) begin(cluster *config.Cluster, system string) (*ceremony.Ceremony, error) {
+	set, err := c.Setting()
+	if err == nil {
+		set, err = set.For(system)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return ceremony.Begin(c.Dir, set, cluster.Name, Contributors(cluster), c.Print)
 }
 
 func (c *Coordinator) prepare(ctx context.Context, cer *ceremony.Ceremony) error {

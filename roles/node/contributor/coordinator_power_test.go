@@ -54,18 +54,23 @@ func circuitsOf(t *testing.T, system string) (all []ceremony.Circuit) {
 // TestAVerifierCannotBeginAnOlderCeremony asks a server for its first turn, with the real circuits.
 func TestAVerifierCannotBeginAnOlderCeremony(t *testing.T) {
 	if testing.Short() {
-		t.Skip("compiles the circuits of two proof systems")
+		t.Skip("compiles the circuits of all proof systems")
 	}
-	circuits := map[string][]ceremony.Circuit{zk.System: circuitsOf(t, zk.System), zk.System1: circuitsOf(t, zk.System1)}
+	circuits := map[string][]ceremony.Circuit{}
+	for _, system := range []string{zk.System1, zk.System2, zk.System3} {
+		circuits[system] = circuitsOf(t, system)
+		must.Equal(t, ceremony.Head{Version: ceremony.Version, Circuits: circuits[system]}.IsCurrent(ceremony.Pinned(system)), true)
+	}
 	full, err := ceremony.Full()
 	must.OK(t, err)
-	must.Equal(t, ceremony.Head{Version: ceremony.Version, Circuits: circuits[zk.System]}.IsCurrent(ceremony.Pinned()), true)
+	domains := map[string]uint64{zk.System1: 1 << 16, zk.System2: 1 << 16, zk.System3: 1 << 15}
 	for _, tt := range []struct {
 		name, system string
 		version      int
 		want         bool
 	}{
-		{"current", zk.System, ceremony.Version, true},
+		{"the second proof system", zk.System2, ceremony.Version, true},
+		{"the third proof system", zk.System3, ceremony.Version, fsm.ThirdProofSystem.IsKnown()},
 		{"circuits of the first release", zk.System1, ceremony.Version, false},
 		{"transcript version 1", zk.System, 1, false},
 	} {
@@ -75,7 +80,7 @@ func TestAVerifierCannotBeginAnOlderCeremony(t *testing.T) {
 			w.start(s1)
 			cluster := w.nodes[s1].cluster()
 			text, err := json.MarshalIndent(ceremony.Transcript{Head: ceremony.Head{
-				Version: tt.version, Network: cluster.Name, Contributors: Contributors(cluster), Circuits: circuits[tt.system], Domain: 1 << 16}}, "", " ")
+				Version: tt.version, Network: cluster.Name, Contributors: Contributors(cluster), Circuits: circuits[tt.system], Domain: domains[tt.system]}}, "", " ")
 			must.OK(t, err)
 			took := false
 			testkit.Eventually(t, "a turn or a refusal", func() bool {
@@ -90,12 +95,13 @@ func TestAVerifierCannotBeginAnOlderCeremony(t *testing.T) {
 	}
 }
 
-// firstReleaseSetting is toySetting with the manifest of the first release's circuits.
-func firstReleaseSetting(t *testing.T) *ceremony.Setting {
+// olderSetting is toySetting with the manifest of an older proof system's circuits.
+func olderSetting(t *testing.T, system string) *ceremony.Setting {
 	cache, _ := fsmtest.InsecureKeys(t)
 	manifest := bytes.Replace(testkit.Read(t, cache, "manifest.json"), []byte(`"insecure-setup"`), []byte(`"ceremony"`), 1)
-	manifest = bytes.Replace(manifest, []byte(`"version": 2`), []byte(`"version": 1`), 1)
-	files, old := map[string][]byte{}, circuitsOf(t, zk.System1)
+	version := func(system string) []byte { return []byte(`"version": ` + filepath.Base(system)) }
+	manifest = bytes.Replace(manifest, version(zk.System), version(system), 1)
+	files, old := map[string][]byte{}, circuitsOf(t, system)
 	for i, c := range circuitsOf(t, zk.System) {
 		manifest = bytes.Replace(manifest, fmt.Appendf(nil, "%x", c.CCS[:]), fmt.Appendf(nil, "%x", old[i].CCS[:]), 1)
 		files[c.Name+".vk"] = testkit.Read(t, cache, c.Name+".vk")
@@ -103,7 +109,7 @@ func firstReleaseSetting(t *testing.T) *ceremony.Setting {
 	files["manifest.json"] = manifest
 	ccs, err := frontend.Compile(ecc.BN254.ScalarField(), r1cs.NewBuilder, &cube{})
 	must.OK(t, err)
-	return ceremony.NewSetting(zk.System1, map[zk.Circuit]*cs.R1CS{"cube": ccs.(*cs.R1CS)},
+	return ceremony.NewSetting(system, map[zk.Circuit]*cs.R1CS{"cube": ccs.(*cs.R1CS)},
 		func(dir string, _ ceremony.Hash, _ map[zk.Circuit]zk.KeyPair) (ceremony.Hash, error) {
 			err := os.MkdirAll(dir, 0o700)
 			for name, data := range files {
@@ -114,9 +120,9 @@ func firstReleaseSetting(t *testing.T) *ceremony.Setting {
 }
 
 // hold runs a whole ceremony as the first verifier, and asks all nodes to approve its keys.
-func hold(w *contributorGroup, co *Coordinator) error {
+func hold(w *contributorGroup, co *Coordinator, system string) error {
 	ctx, cluster := w.t.Context(), w.nodes[s1].cluster()
-	keys, err := co.Run(ctx, cluster)
+	keys, err := co.Run(ctx, cluster, system)
 	if err != nil {
 		return err
 	}
@@ -130,9 +136,9 @@ func hold(w *contributorGroup, co *Coordinator) error {
 // TestAVerifierCannotActivateOlderCircuits follows such a ceremony to its end.
 func TestAVerifierCannotActivateOlderCircuits(t *testing.T) {
 	w := newContributorGroup(t)
-	w.set = firstReleaseSetting(t)
+	w.set = olderSetting(t, zk.System1)
 	startUncoordinated(w)
-	err := hold(w, w.coordinator(v1, t.TempDir()))
+	err := hold(w, w.coordinator(v1, t.TempDir()), zk.System1)
 	if err == nil || !strings.Contains(err.Error(), "must activate the proof system") {
 		t.Errorf("the ceremony ended with %v, want its keys refused", err)
 	}
