@@ -27,7 +27,7 @@ type Interval struct {
 }
 
 // Epoch is one closed epoch's contribution to a patient's sums, in the form that a proof takes.
-// It agrees with [Store.Window], because one rule computes both.
+// It agrees with [Store.Window], because one rule computes both. Totals.All is always counted.
 type Epoch struct {
 	Number    int64      // Unix seconds / 300
 	Intervals []Interval // at most stat.MaxEpochBeats
@@ -40,11 +40,6 @@ type Epoch struct {
 }
 
 const (
-	// pairTolerance is how far the time between two adjacent beats may differ from the later
-	// one's RR interval. Timestamps are wall-clock times and may be slewed, whereas a missed
-	// beat would add at least 200 ms.
-	pairTolerance = 100_000 // us
-
 	// maxDrift is how far the sum of an epoch's intervals and gaps may deviate from their
 	// timestamps: each of 1,280 intervals is rounded by at most half a millisecond. The circuit
 	// allows no more.
@@ -70,6 +65,7 @@ type epochBuilder struct {
 	at    int64 // where the chain ends, ms
 	end   Chain
 	out   Epoch
+	added stat.Moments // what all intervals have beyond the accepted ones
 }
 
 func newEpochBuilder(k int64, after Chain) *epochBuilder {
@@ -87,6 +83,7 @@ func (r *epochBuilder) add(b, prev ecg.Beat) {
 	if fits {
 		gap, fits = r.gapBefore(b, prev.At)
 	}
+	r.addToAll(b, prev, fits, fits && gap == 0)
 	if !fits {
 		if t.REJ < stat.MaxEpochRejected {
 			t.Reject()
@@ -115,9 +112,8 @@ func (r *epochBuilder) add(b, prev ecg.Beat) {
 func (r *epochBuilder) gapBefore(b ecg.Beat, prevAt int64) (gap int64, ok bool) {
 	at, rr := b.At/1000, int64(b.RR)
 	missing := at - rr - r.at
-	skew := b.At - r.end.At - rr*1000
 	first := len(r.out.Intervals) == 0
-	if r.end.RR != 0 && prevAt == r.end.At && within(skew, pairTolerance) && within(missing, maxDrift) &&
+	if r.end.RR != 0 && prevAt == r.end.At && b.Follows(r.end.At) && within(missing, maxDrift) &&
 		(!first || r.at+rr+startSlack >= r.start) {
 		return 0, true
 	}
@@ -133,7 +129,7 @@ func (r *epochBuilder) finish(observed uint64) Epoch {
 	if len(e.Intervals) > 0 {
 		e.Delta = int(r.end.ms() - r.at)
 	}
-	e.Totals.OBS = observed
+	e.Totals.OBS, e.Totals.All = observed, r.allIntervals()
 	e.Totals.CountRhythm()
 	e.Observed, e.Rejected, e.End = observed, e.Totals.REJ, r.end
 	return e
@@ -232,10 +228,11 @@ func (p patient) epoch(k int64, after Chain) (Epoch, bool, error) {
 		return Epoch{}, false, err
 	}
 	// Segments reported late are stored but not counted, so the observed time comes from the
-	// prefix sum. The rhythm counters do not, because older builds stored none.
+	// prefix sum. The counters of rhythm and of all intervals do not, because older builds stored none.
 	e := r.finish(added.OBS)
 	added.Analysable, added.Irregular, added.Pauses = e.Totals.Analysable, e.Totals.Irregular, e.Totals.Pauses
-	if after == start.chain && (e.Totals != added || e.End != end.chain) {
+	added.All = e.Totals.All
+	if after == start.chain && (e.Totals != added.Totals || e.End != end.chain) {
 		return Epoch{}, false, fmt.Errorf("read store %s: beats and prefix sum of epoch %d differ: %w", p.s.path, k, ErrDamaged)
 	}
 	return e, true, nil

@@ -138,7 +138,7 @@ func count(e store.Epoch, after store.Chain) stat.Totals {
 		t.Accept(last, prev)
 	}
 	t.CountRhythm()
-	t.Pauses = e.Totals.Pauses // declared, as the rejected beats
+	t.Pauses, t.All = e.Totals.Pauses, e.Totals.All // declared, as the rejected beats
 	return t
 }
 

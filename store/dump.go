@@ -29,8 +29,10 @@ type ReduceState func(state []byte, closed int64) []byte
 
 // Dump writes the rows that have changed since a mark, and returns the next one. Recording goes on meanwhile. What
 // changes during the call may be in this dump, and is in the next. A damaged row is written as it is; see [Mark.Damage].
-func (s *Store) Dump(w io.Writer, since Mark, reduce ReduceState) (Mark, error) {
-	d := dumper{s: s, w: w, since: since, reduce: reduce}
+//
+// withAll includes the sums of all intervals. Only a [Loader] with [Options.CountAll] accepts such a dump.
+func (s *Store) Dump(w io.Writer, since Mark, reduce ReduceState, withAll bool) (Mark, error) {
+	d := dumper{s: s, w: w, since: since, reduce: reduce, withAll: withAll}
 	err := d.write(func(tx *bolt.Tx) (_ *part, err error) {
 		d.now, err = s.mark(tx, since)
 		return &part{Mark: &d.now, Loss: slices.Clone(tx.Bucket(bucketMeta).Get(keyLoss))}, err
@@ -51,6 +53,7 @@ type dumper struct {
 	w          io.Writer
 	since, now Mark
 	reduce     ReduceState
+	withAll    bool
 }
 
 // write reads a part, and writes it after the transaction, because an open one keeps the file from growing. read may return nil.
@@ -104,7 +107,7 @@ func (d *dumper) writePatient(id string) error {
 		closed.From, signed.From = 0, 0
 	}
 	if err == nil {
-		err = d.writeDays(closed, func(tx *bolt.Tx, day Run) (*part, int64) { return d.s.patient(tx, id).recordedIn(day) })
+		err = d.writeDays(closed, func(tx *bolt.Tx, day Run) (*part, int64) { return d.s.patient(tx, id).recordedIn(day, d.withAll) })
 	}
 	if err == nil {
 		err = d.writeDays(signed, func(tx *bolt.Tx, day Run) (*part, int64) { return d.s.patient(tx, id).commitmentsIn(day) })
@@ -155,7 +158,7 @@ func (p patient) head(isFresh bool, closed int64, reduce ReduceState) *part {
 
 // recordedIn implements readDay for closed epochs. An hour or less gets the same size whatever it holds. A day has a share
 // for each sort of rows that it still has.
-func (p patient) recordedIn(day Run) (*part, int64) {
+func (p patient) recordedIn(day Run, withAll bool) (*part, int64) {
 	out := &part{Patient: p.id}
 	out.Beats, out.Rows = p.looseBeats(day)
 	for _, k := range dumpedByTime {
@@ -164,12 +167,15 @@ func (p patient) recordedIn(day Run) (*part, int64) {
 	for _, k := range dumpedByEpoch {
 		out.Rows = append(out.Rows, p.table(k).rawRows(timeKey(day.From), timeKey(day.To))...)
 	}
-	n := int(day.To - day.From)
+	n, share := int(day.To-day.From), sumsShare
+	if withAll {
+		out.Rows, share = append(out.Rows, p.allRowsIn(day)...), share+allShare
+	}
 	if n <= int(hourEpochs) {
-		out.unit = n * (beatsShare + stripShare + sumsShare)
+		out.unit = n * (beatsShare + stripShare + share)
 		return out, p.nextRecordedRow(day.To)
 	}
-	if out.unit = n * sumsShare; p.isThinned(day) {
+	if out.unit = n * share; p.isThinned(day) {
 		out.unit /= int(hourEpochs) / 2 // an hour keeps one row, and may have an edge
 	}
 	if out.Beats != nil || out.has(kindHours) {
@@ -247,7 +253,7 @@ func (p patient) misdatedIn(day Run) (*part, int64) {
 	if aside.b == nil {
 		return nil, maxEpoch
 	}
-	out, next := aside.recordedIn(day)
+	out, next := aside.recordedIn(day, false)
 	if out != nil {
 		out.IsAside, out.Rows = true, append(out.Rows, aside.values(kindSince)...)
 	}

@@ -41,6 +41,7 @@ const (
 	beatsShare  = 8192 // 1,280 intervals, the most that an epoch counts
 	stripShare  = strip.MaxKept + 64
 	sumsShare   = 2300 // with its notes, events, segments and gaps
+	allShare    = 160  // two rows of the bucket all
 	commitShare = 1100
 	smallUnit   = 1024 // of the parts that hold no epoch
 )

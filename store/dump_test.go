@@ -24,6 +24,8 @@ import (
 type series struct {
 	dumps [][]byte
 	mark  store.Mark
+
+	lacksAll bool // the next dumps omit the sums of all intervals
 }
 
 func keepState(state []byte, _ int64) []byte { return state }
@@ -32,7 +34,7 @@ func keepState(state []byte, _ int64) []byte { return state }
 func (d *series) add(t testing.TB, s *file) int {
 	t.Helper()
 	var dump bytes.Buffer
-	mark, err := s.Dump(&dump, d.mark, keepState)
+	mark, err := s.Dump(&dump, d.mark, keepState, !d.lacksAll)
 	must.OK(t, err)
 	d.dumps, d.mark = append(d.dumps, dump.Bytes()), mark
 	return dump.Len()
@@ -42,7 +44,7 @@ func (d *series) add(t testing.TB, s *file) int {
 func (d *series) load(t *testing.T, accepted int64) *file {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "gateway.db")
-	l, err := store.NewLoader(path, store.Options{Cluster: "ward.example/00"})
+	l, err := store.NewLoader(path, options)
 	must.OK(t, err)
 	defer l.Discard()
 	for _, dump := range d.dumps {

@@ -16,12 +16,28 @@ import (
 type sums struct {
 	totals stat.Totals
 	chain  Chain
+	all    allSums // in place of totals.All, which stays zero
+}
+
+// difference holds the totals between two rows of sums.
+type difference struct {
+	stat.Totals
+	lacksAll bool // some beats are not in the sums of all intervals, and All is zero
+}
+
+func (d *difference) add(later difference) {
+	d.Add(later.Totals)
+	if d.lacksAll = d.lacksAll || later.lacksAll; d.lacksAll {
+		d.All = stat.Moments{}
+	}
 }
 
 // minus returns the totals added since an earlier row.
-func (s sums) minus(before sums) (stat.Totals, error) {
+func (s sums) minus(before sums) (difference, error) {
 	t, err := s.totals.Sub(before.totals)
-	return t, wrap(err, "%w", ErrDamaged)
+	all, isComplete := s.all.since(before.all, t)
+	t.All = all
+	return difference{t, !isComplete}, wrap(err, "%w", ErrDamaged)
 }
 
 // CloseEpochs closes the patient's epochs below upTo. It computes their prefix sums from the
@@ -48,6 +64,10 @@ func (p patient) closeEpochs(upTo int64) error {
 	}
 	state, err := p.sumsBefore(maxEpoch)
 	if err != nil {
+		return err
+	}
+	// An older build that has opened epochs again has left their rows in this bucket.
+	if err := p.table(kindAll).delete(timeKey(closed), timeKey(maxEpoch)); err != nil {
 		return err
 	}
 	for k := closed; ; k++ {
@@ -126,6 +146,8 @@ func (p patient) addEpoch(state *sums, k int64) ([]strip.Pause, error) {
 		return nil, err
 	}
 	e := r.finish(observed)
+	state.all.add(e.Totals)
+	e.Totals.All = stat.Moments{}
 	state.totals.Add(e.Totals)
 	state.chain = e.End
 	return e.Pauses, nil
@@ -191,14 +213,19 @@ func decodeCounters(counters []*uint64, row []byte) (rest []byte) {
 func (p patient) putSums(k int64, s sums) error {
 	own, rhythm := counters(&s.totals)
 	row := binary.BigEndian.AppendUint32(append(encodeCounters(own), timeKey(s.chain.At)...), uint32(s.chain.RR))
-	return errors.Join(p.table(kindSums).put(timeKey(k), row), p.table(kindRhythm).put(timeKey(k), encodeCounters(rhythm)))
+	err := errors.Join(p.table(kindSums).put(timeKey(k), row), p.table(kindRhythm).put(timeKey(k), encodeCounters(rhythm)))
+	if err != nil || !p.s.countsAll {
+		return err
+	}
+	return p.table(kindAll).put(timeKey(k), encodeCounters(s.all.counters()))
 }
 
-// decodeSums decodes a sums row and adds the rhythm counters as of its epoch.
+// decodeSums decodes a sums row and adds the counters of rhythm and of all intervals as of its epoch.
 func (p patient) decodeSums(key, body []byte) (s sums, err error) {
 	own, rhythm := counters(&s.totals)
 	end := decodeCounters(own, body)
 	s.chain = Chain{At: keyTime(end), RR: int32(binary.BigEndian.Uint32(end[8:]))}
+	s.all = p.allSumsAt(keyTime(key))
 	if _, body, err = p.table(kindRhythm).last(keyTime(key) + 1); body != nil {
 		decodeCounters(rhythm, body)
 	}

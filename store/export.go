@@ -63,6 +63,7 @@ func (s *Store) EachBeat(id string, f func(ecg.Beat) error) error { return s.Bea
 type Sum struct {
 	From, To int64
 	Added    stat.Totals
+	HasAll   bool `cbor:"HasAll,omitempty"` // Added.All is counted
 }
 
 // EachSum calls f for each stored sum, in order. A sum covers one epoch, or up to an hour once
@@ -84,7 +85,8 @@ func (s *Store) EachSum(id string, f func(Sum) error) error {
 		if k < thinned && next > 0 {
 			sum.From = max(next, k/hourEpochs*hourEpochs)
 		}
-		sum.Added, err = now.minus(before)
+		added, err := now.minus(before)
+		sum.Added, sum.HasAll = added.Totals, !added.lacksAll
 		before, next = now, k+1
 		return sum, err
 	})

@@ -143,12 +143,13 @@ var (
 
 func (l *Loader) putRow(p patient, r row) error {
 	isKind := func(k kind) bool { return string(k.name) == r.Kind }
+	isTable := slices.ContainsFunc(dumpedTables, isKind) || l.countsAll && isKind(kindAll)
 	switch {
 	case isKind(kindBudget):
 		return l.put(p.b.Tx().Bucket(kindBudget.name), r.Key, p.id, r)
 	case slices.ContainsFunc(dumpedValues, isKind):
 		return l.put(p.b, []byte(r.Kind), p.id, r)
-	case !slices.ContainsFunc(dumpedTables, isKind) || len(r.Key) < 8:
+	case !isTable || len(r.Key) < 8:
 		return fmt.Errorf("row of kind %.20q: %w", r.Kind, ErrDump)
 	}
 	b, err := p.b.CreateBucketIfNotExists([]byte(r.Kind))

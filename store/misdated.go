@@ -87,7 +87,7 @@ func (s *Store) withdrawUnsigned(tx *bolt.Tx, k int64) error {
 
 // dropDerived deletes the sums from epoch k on, and what indexes them.
 func (p patient) dropDerived(k int64) (err error) {
-	for _, derived := range []kind{kindSums, kindRhythm} {
+	for _, derived := range []kind{kindSums, kindRhythm, kindAll} {
 		err = errors.Join(err, p.table(derived).delete(timeKey(k), timeKey(maxEpoch)))
 	}
 	return errors.Join(err, p.endRunsAt(kindRuns, k), p.lower(kindIndexed, k), p.lower(kindCovered, k))

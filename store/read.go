@@ -11,36 +11,38 @@ import (
 )
 
 // Window returns the patient's totals over the epochs [from, to) in two look-ups, regardless of
-// the number of beats. Time before enrolment counts as empty.
+// the number of beats. Time before enrolment counts as empty. Totals.All is zero unless it
+// covers every beat of the window; see [Store.AllIntervals].
 //
 // It returns [ErrPatient] for an unknown patient, and [ErrNotClosed] if the window ends after
 // [Store.ClosedThrough], since its last epochs could still change.
 func (s *Store) Window(id string, from, to int64) (t stat.Totals, err error) {
 	err = s.viewPatient(id, func(p patient) error {
-		t, err = p.window(from, to)
+		d, err := p.window(from, to)
+		t = d.Totals
 		return err
 	})
 	return t, wrap(err, "window [%d, %d)", from, to)
 }
 
-func (p patient) window(from, to int64) (stat.Totals, error) {
+func (p patient) window(from, to int64) (difference, error) {
 	if from < 0 || from >= to || to > maxEpoch {
-		return stat.Totals{}, fmt.Errorf("epochs must satisfy 0 <= from < to <= %d", maxEpoch)
+		return difference{}, fmt.Errorf("epochs must satisfy 0 <= from < to <= %d", maxEpoch)
 	}
 	closed, err := p.epochValue(kindClosed)
 	if err != nil {
-		return stat.Totals{}, err
+		return difference{}, err
 	}
 	if to > closed {
-		return stat.Totals{}, fmt.Errorf("epochs below %d are closed: %w", closed, ErrNotClosed)
+		return difference{}, fmt.Errorf("epochs below %d are closed: %w", closed, ErrNotClosed)
 	}
 	start, err := p.sumsBefore(from)
 	if err != nil {
-		return stat.Totals{}, err
+		return difference{}, err
 	}
 	end, err := p.sumsBefore(to)
 	if err != nil {
-		return stat.Totals{}, err
+		return difference{}, err
 	}
 	return end.minus(start)
 }

@@ -28,13 +28,14 @@ func (s *Store) Recorded(id string, from, to int64) (runs []Run, err error) {
 // not recorded. Of an hour that was thinned out it takes all or nothing.
 func (s *Store) RecordedWindow(id string, from, to int64) (t stat.Totals, err error) {
 	err = s.viewPatient(id, func(p patient) error {
-		t, err = p.recordedWindow(from, to)
+		d, err := p.recordedWindow(from, to)
+		t = d.Totals
 		return err
 	})
 	return t, wrap(err, "read recorded sums in [%d, %d)", from, to)
 }
 
-func (p patient) recordedWindow(from, to int64) (sum stat.Totals, err error) {
+func (p patient) recordedWindow(from, to int64) (sum difference, err error) {
 	runs, err := p.recorded(from, to)
 	if err != nil {
 		return sum, err
@@ -44,7 +45,7 @@ func (p patient) recordedWindow(from, to int64) (sum stat.Totals, err error) {
 		if err != nil {
 			return sum, err
 		}
-		sum.Add(t)
+		sum.add(t)
 		// The only row of a thinned hour may lie behind the run whose beats it holds.
 		end := min((r.To+hourEpochs-1)/hourEpochs*hourEpochs, to)
 		if i+1 < len(runs) {
@@ -57,7 +58,7 @@ func (p patient) recordedWindow(from, to int64) (sum stat.Totals, err error) {
 			return sum, err
 		}
 		if t.N > 0 || t.Pauses > 0 {
-			sum.Add(t)
+			sum.add(t)
 		}
 	}
 	return sum, nil

@@ -27,6 +27,8 @@ const (
 	patient = "p-0001"
 )
 
+var options = store.Options{Cluster: "ward.example/00", CountAll: true}
+
 // file is a store that a test can close, change and open again.
 type file struct {
 	*store.Store
@@ -40,7 +42,7 @@ func open(t testing.TB) *file {
 
 func openAt(t testing.TB, path string) *file {
 	t.Helper()
-	s, err := store.Open(path, store.Options{Cluster: "ward.example/00"})
+	s, err := store.Open(path, options)
 	must.OK(t, err)
 	t.Cleanup(func() { s.Close() })
 	return &file{s, path}

@@ -165,7 +165,7 @@ func (p patient) thin(before int64, edges []int64) (more bool, err error) {
 		done = keyTime(first) / hourEpochs * hourEpochs
 	}
 	end := min(done+24*hourEpochs, before)
-	for _, rows := range []table{p.table(kindSums), p.table(kindRhythm), p.table(kindCommits)} {
+	for _, rows := range []table{p.table(kindSums), p.table(kindRhythm), p.table(kindAll), p.table(kindCommits)} {
 		first, _, _ := rows.first(0)
 		for from, to := done, done+1; first != nil && to <= end; to++ {
 			if to%hourEpochs != 0 && !slices.Contains(edges, to) {
