@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"statnet/chain/record"
+	"statnet/stat"
 )
 
 // ListDigest returns the digest of the list of answers that the query's TALLY or END names, or zero.
@@ -77,6 +78,9 @@ func (q *Query) LoadKnownAnswers(list []byte, known map[record.Hash]KnownAnswer)
 			summed[c] = true
 		}
 	}
+	if q.LatestTally() != nil && len(next.NotCounted()) > 0 {
+		return refuse(Malformed, "list: the query has a TALLY, although a gateway lacks the sums of all intervals")
+	}
 	if last := q.LatestTally(); last != nil && !last.matches(next.TallyBody(digest)) {
 		return refuse(Malformed, "list: has other patients than the TALLY of leaf %d", last.Leaf)
 	}
@@ -87,6 +91,9 @@ func (q *Query) LoadKnownAnswers(list []byte, known map[record.Hash]KnownAnswer)
 // readReply validates one entry of the list. It returns nil for a gateway that did not answer, and
 // the last ANSWER of one that equivocated.
 func (q *Query) readReply(r record.Reply, known map[record.Hash]KnownAnswer) (last *Answer, err error) {
+	if r.Code == record.DeclinedNotCounted.Exclusion() && len(r.Answers) != 1 {
+		return nil, refuse(Malformed, "list: %d answers of %s, which is excluded with code %d", len(r.Answers), r.Gateway, r.Code)
+	}
 	for _, leaf := range r.Answers {
 		id := sha256.Sum256(leaf)
 		gateway, a := known[id].Gateway, known[id].Record
@@ -166,12 +173,31 @@ func (q *Query) authenticateAnswer(e record.Envelope) (gateway string, a *record
 		return "", nil, refuse(WrongRole, "ANSWER by %s, which was not asked", e.Signer)
 	case a.Outcome == record.DeclinedImporting && !q.Has(ImportingOutcome):
 		return "", nil, refuse(Unsupported, "ANSWER by %s: outcome %d needs protocol version %d", e.Signer, a.Outcome, ImportingOutcome.Since())
+	case a.Outcome == record.DeclinedNotCounted && !q.mayLackAll():
+		return "", nil, refuse(Malformed, "ANSWER by %s: outcome %d does not apply to this query", e.Signer, a.Outcome)
 	}
 	key := q.settings().keys[e.Signer]
 	if err := e.Verify(q.settings().origin, key[:]); err != nil {
 		return "", nil, refuse(BadSignature, "%v", err)
 	}
 	return e.Signer, a, nil
+}
+
+// mayLackAll reports whether a gateway may answer q with [record.DeclinedNotCounted].
+func (q *Query) mayLackAll() bool {
+	spec, err := stat.ParseSpec(q.Record.Statistic, q.Record.Params)
+	return err == nil && spec.All && q.Has(AllIntervals)
+}
+
+// NotCounted returns the gateways that lack the sums of all intervals, by path. The answers must be
+// loaded. If there is one, the query has no TALLY and ends with [record.OutcomeNoAnswers].
+func (q *Query) NotCounted() (gateways []string) {
+	for _, e := range q.Excluded() {
+		if e.Code == record.DeclinedNotCounted.Exclusion() {
+			gateways = append(gateways, e.Path)
+		}
+	}
+	return gateways
 }
 
 func (q *Query) checkForm(signer string, a *record.Answer) error {

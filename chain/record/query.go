@@ -241,7 +241,7 @@ func (a *Answer) AllPatients() []Pseudonym {
 
 func (a *Answer) check() error {
 	switch {
-	case a.Outcome > DeclinedImporting:
+	case a.Outcome > DeclinedNotCounted:
 		return malformed("ANSWER: unknown outcome %d", a.Outcome)
 	case a.Declined() && a.hasData():
 		return malformed("ANSWER: declined with data")

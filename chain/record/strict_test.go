@@ -286,7 +286,7 @@ func TestPayloadRefusals(t *testing.T) {
 			a.Parts = append(a.Parts, Part{Ciphertext: a.Parts[0].Ciphertext, Patients: []Pseudonym{{9}}})
 		})},
 		{"declined with parts", edited(func(a *Answer) { a.Outcome = DeclinedBudget })},
-		{"outcome 7", &Answer{QueryID: id, Outcome: 7, HomeServer: "server/s1"}},
+		{"outcome 8", &Answer{QueryID: id, Outcome: 8, HomeServer: "server/s1"}},
 		{"no proof system", edited(func(a *Answer) { a.ProofSystem = "" })},
 		{"verdict without items", verdict()},
 		{"run of none", verdict(VerdictRun{First: 1, Count: 0, Code: 1})},

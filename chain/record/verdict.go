@@ -86,7 +86,7 @@ const (
 const (
 	ExcludedMissing   Code = 8  // no ANSWER before the deadline
 	ExcludedUndecided Code = 9  // fewer than q valid verdicts, not rejected
-	ExcludedDeclined  Code = 10 // plus the ANSWER's outcome, 11 to 16
+	ExcludedDeclined  Code = 10 // plus the ANSWER's outcome, 11 to 17
 )
 
 var codeNames = map[Code]string{
@@ -99,6 +99,8 @@ var codeNames = map[Code]string{
 	DeclinedClock.Exclusion():     "declined_clock",
 	DeclinedInternal.Exclusion():  "declined_internal",
 	DeclinedImporting.Exclusion(): "declined_importing",
+
+	DeclinedNotCounted.Exclusion(): "declined_not_counted",
 }
 
 // String returns the reason that a querier's output shows, for example "no_answer".
