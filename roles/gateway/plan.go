@@ -45,6 +45,8 @@ func outcomeText(o record.AnswerOutcome) string {
 		return "declined: clock"
 	case record.DeclinedImporting:
 		return "declined: importing"
+	case record.DeclinedNotCounted:
+		return "declined: all intervals not counted"
 	default:
 		return "declined: internal"
 	}

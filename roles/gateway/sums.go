@@ -104,7 +104,15 @@ func (g *Gateway) contributionsOf(p *plan, segments []segment) (in []contributio
 			return nil, nil, err
 		}
 		sums := readings[i].sums
-		included = included || sums != nil && (hasBeats(sums.window) || sums.noted)
+		if sums == nil {
+			continue
+		}
+		if p.spec.All {
+			if err := g.addAllIntervals(p, sums); err != nil {
+				return nil, nil, err
+			}
+		}
+		included = included || p.qualifies(sums)
 	}
 	for _, r := range readings {
 		omitted, err := g.omissionsOf(p, r, included)
@@ -186,7 +194,9 @@ func (g *Gateway) committedSums(m member, b fsm.Bound) (t stat.Totals, err error
 	if err != nil {
 		return t, err
 	}
-	return course.Totals(end).Sub(course.Totals(start))
+	after, before := course.Totals(end), course.Totals(start)
+	after.All, before.All = stat.Moments(end.All), stat.Moments(start.All)
+	return after.Sub(before)
 }
 
 // boundStates returns the two states of a patient that an answer proof opens.
