@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/ecg"
 	"statnet/ecg/event"
 	"statnet/ecg/screen"
@@ -74,10 +75,11 @@ type hrvAccumulator struct {
 	intervalChain
 	counts                beatCounts
 	chosen, observed, raw selection
-	pauseEnds             []int64 // microseconds
-	pauseMidpoints        []int64 // the middles of the pauses over 3 s, microseconds
-	unreliable            string  // see hrvResult
-	firstBeatAt, totalRR  int64   // a list's first beat, and the sum of its numbers; microseconds
+	all                   screen.Sums // of all intervals as a gateway counts them, whatever the selection
+	pauseEnds             []int64     // microseconds
+	pauseMidpoints        []int64     // the middles of the pauses over 3 s, microseconds
+	unreliable            string      // see hrvResult
+	firstBeatAt, totalRR  int64       // a list's first beat, and the sum of its numbers; microseconds
 	plotted               []plottedInterval
 }
 
@@ -93,6 +95,7 @@ func (f *hrvAccumulator) putListed(b ecg.Beat) error {
 
 func (f *hrvAccumulator) put(b detectedBeat) error {
 	f.counts.add(b.Flags)
+	f.addToAll(b.Beat, f.before.Beat)
 	x, ok := f.next(b)
 	if !ok {
 		f.counter.Gap()
@@ -116,6 +119,23 @@ func (f *hrvAccumulator) put(b detectedBeat) error {
 		f.plotted = append(f.plotted, plottedInterval{x, used})
 	}
 	return nil
+}
+
+func (f *hrvAccumulator) addToAll(b, before ecg.Beat) {
+	switch {
+	case b.PairsInAll(before):
+		f.all.Put(b.RR, before.RR)
+	case b.IsInAll():
+		f.all.Put(b.RR, 0)
+	}
+}
+
+// allIntervals returns the figures of all intervals, or nil in a build whose queries lack them.
+func (f *hrvAccumulator) allIntervals() *stat.AllIntervals {
+	if !fsm.AllIntervals.IsKnown() {
+		return nil
+	}
+	return stat.Moments{N: f.all.N, S1: f.all.S1, S2: f.all.S2, M: f.all.M, D2: f.all.D2}.Figures()
 }
 
 // addEvents counts the pauses that no RR interval revealed and records the

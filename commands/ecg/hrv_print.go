@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"statnet/internal/cli"
+	"statnet/stat"
 )
 
 // beatSources and intervalChoices explain the values of --from and --beats.
@@ -35,6 +36,10 @@ func (r hrvResult) terminalRows(lead []string) cli.Rows {
 	add("RMSSD", d.RMSSD, 1, " ms")
 	add("pNN50", d.PNN50, 100, " %")
 	add("RR variance", d.Variance, 1, " ms²")
+	if r.All != nil {
+		add("Variance, all intervals", floatOf(r.All.Variance), 1, " ms²")
+		add("RMSSD, all intervals", floatOf(r.All.RMSSD), 1, " ms")
+	}
 	add("Mean RR interval", d.MeanRR, 1, " ms")
 	add("Mean heart rate", d.MeanHR, 1, r.rateUnit())
 	rows.Add("Irregular rhythm", fmt.Sprintf("%d of %s of 128 intervals", c.Irregular, cli.Count(int(c.Windows), "window")))
@@ -46,6 +51,9 @@ func (r hrvResult) terminalRows(lead []string) cli.Rows {
 	}
 	if r.Rejected != nil && *r.Rejected > 0.1 {
 		effect := "the variability describes only the rest."
+		if r.All != nil {
+			effect = "the variability describes only the rest, except in the rows of all intervals."
+		}
 		if r.Beats != "clean" {
 			effect = "--beats " + r.Beats + " does not apply that filter."
 		}
@@ -60,6 +68,14 @@ func (r hrvResult) terminalRows(lead []string) cli.Rows {
 	rows.Add("intervals", intervals)
 	rows.Notes = []string{disclaimer}
 	return rows
+}
+
+// floatOf returns the value of d, or nil if it is absent.
+func floatOf(d stat.Decimal) *float64 {
+	if f, ok := d.Float(); ok {
+		return &f
+	}
+	return nil
 }
 
 func (r hrvResult) rateUnit() string {
@@ -92,6 +108,10 @@ func (r hrvResult) exactRows() cli.Rows {
 	rows.Add("irregular windows", fmt.Sprintf("%d of %d", c.Irregular, c.Windows), "128 intervals")
 	rows.Add("fast / slow beats", fmt.Sprintf("%d / %d", c.Tachycardia, c.Bradycardia), "")
 	rows.Add("pauses", c.Pauses, "")
+	if r.All != nil {
+		rows.Add("variance of all intervals", formatFigure(floatOf(r.All.Variance)), "ms^2")
+		rows.Add("RMSSD of all intervals", formatFigure(floatOf(r.All.RMSSD)), "ms")
+	}
 	return rows
 }
 

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/ecg"
 	"statnet/ecg/event"
 	"statnet/ecg/strip"
@@ -142,6 +143,10 @@ func writeSums(st records, id string, t *tables) error {
 	for k := range stat.NumBins {
 		head = append(head, fmt.Sprintf("intervals from %d ms", stat.BinEdge(k)))
 	}
+	if fsm.AllIntervals.IsKnown() {
+		head = append(head, "all intervals", "sum of all intervals (ms)", "sum of squares of all intervals (ms²)", "pairs of all intervals",
+			"sum of squared differences of all intervals (ms²)")
+	}
 	return st.EachSum(id, func(sum store.Sum) error {
 		from, to, s, rate := sum.From, sum.To, sum.Added, ""
 		if s.N > 0 {
@@ -151,8 +156,19 @@ func writeSums(st records, id string, t *tables) error {
 		for _, n := range s.Bins {
 			cells = append(cells, n)
 		}
-		return t.add("sums.csv", head, cells...)
+		return t.add("sums.csv", head, append(cells, allIntervalCells(sum)...)...)
 	})
+}
+
+// allIntervalCells returns the sums of all intervals. The cells are empty where they were not counted.
+func allIntervalCells(sum store.Sum) []any {
+	switch all := sum.Added.All; {
+	case !fsm.AllIntervals.IsKnown():
+		return nil
+	case sum.HasAll:
+		return []any{all.N, all.S1, all.S2, all.M, all.D2}
+	}
+	return []any{"", "", "", "", ""}
 }
 
 func writePauses(st records, id string, t *tables) error {
