@@ -128,6 +128,9 @@ func TestStatements(t *testing.T) {
 	id := w.Ask(ask)
 	ct := fsmtest.Encrypted(t, w.HE, w.Key.Public, 1)
 	c0, c1 := ct.Residues()
+	if w.State.ProofSystem() == zk.System3 {
+		c0 = c0.Head(zk.Opened)
+	}
 	key, bounds := orFatal(keys.PrepareKey(w.Key.Public))(t), w.State.Bounds(w.Query(id), w.Query(id).SegmentsAt(gw))
 	first := uint64(stat.Spec{Statistic: stat.Mean, Signal: stat.RR}.Selection())
 	for part, sel := range []uint64{first, first &^ (1 << 14)} { // only the first part counts the gateway

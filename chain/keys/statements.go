@@ -66,6 +66,9 @@ func AnswerStatement(origin string, q *fsm.Query, gateway string, part int, pati
 		sel = sel.LaterPart()
 	}
 	c0, c1 := ct.Residues()
+	if q.Truncated() {
+		c0 = c0.Head(fsm.K)
+	}
 	st := zk.AnswerStatement{
 		Origin: origin, QueryID: q.ID, Gateway: gateway, PKID: key.ID, Part: uint16(part),
 		From: q.Record.From / record.WindowGrain, To: q.Record.To / record.WindowGrain, Sel: uint64(sel),

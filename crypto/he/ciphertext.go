@@ -19,8 +19,8 @@ func (t *Ciphertext) Bytes() []byte {
 }
 
 // Truncated encodes the ciphertext with only the first k coefficients of c0,
-// which takes 57,712 bytes at k = 256. That suffices to add it and to decrypt k
-// values, but not to verify a proof about it. k must be in [1, N].
+// which takes 57,712 bytes at k = 256. That suffices to add it, to decrypt k
+// values, and to verify a proof that covers no others. k must be in [1, N].
 func (t *Ciphertext) Truncated(k int) []byte {
 	n := t.ctx.params.N
 	b := t.ctx.newMessage(KindTruncated, t.generation, polySize(k)+polySize(n))
@@ -51,8 +51,17 @@ func (c *Context) ParseCiphertext(generation uint64, b []byte) (*Ciphertext, err
 	return t, nil
 }
 
-// CheckTruncated returns an error unless b is a ciphertext of the given
-// generation as [Ciphertext.Truncated] encodes it.
+// ParseTruncated is [Context.ParseCiphertext] for the encoding of [Ciphertext.Truncated]. The
+// coefficients of c0 that b lacks are zero.
+func (c *Context) ParseTruncated(generation uint64, k int, b []byte) (*Ciphertext, error) {
+	t := c.newCiphertext(generation)
+	if err := t.parse(KindTruncated, k, b); err != nil {
+		return nil, err
+	}
+	return t, nil
+}
+
+// CheckTruncated returns the error of [Context.ParseTruncated], and allocates no ciphertext.
 func (c *Context) CheckTruncated(generation uint64, k int, b []byte) error {
 	discarded := c.temp()
 	defer c.scratch.Put(discarded) // a ciphertext is no secret

@@ -9,6 +9,9 @@ type poly [2][]uint64
 // prime: the form in which provers and verifiers of proofs take it.
 type Residues struct{ Q0, Q1 []uint64 }
 
+// Head returns a view of the first k coefficients.
+func (r Residues) Head(k int) Residues { return Residues{Q0: r.Q0[:k:k], Q1: r.Q1[:k:k]} }
+
 func (c *Context) newPoly() *poly {
 	return &poly{make([]uint64, c.params.N), make([]uint64, c.params.N)}
 }

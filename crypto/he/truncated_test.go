@@ -17,6 +17,21 @@ func TestTruncatedCiphertextsHaveTheSameSum(t *testing.T) {
 	}
 }
 
+func TestAParsedTruncatedCiphertextHasTheResiduesThatWereSent(t *testing.T) {
+	const k = 3
+	c := tiny(t, 16)
+	ct := newNetwork(t, c, 1, 1, 1).ciphertext(t, 1)
+	parsed, err := c.ParseTruncated(1, k, ct.Truncated(k))
+	must.OK(t, err)
+	got0, got1 := parsed.Residues()
+	want0, want1 := ct.Residues()
+	must.Equal(t, got0.Head(k), Residues{Q0: want0.Q0[:k], Q1: want0.Q1[:k]})
+	must.Equal(t, got0.Q0[k:], make([]uint64, 16-k))
+	must.Equal(t, got1, want1)
+	_, err = c.ParseTruncated(1, k, ct.Bytes())
+	must.Is(t, err, ErrEncoding)
+}
+
 // TestEncryptTruncatedRepeatedly checks that encryptions in reused memory are fresh, and leave earlier ones intact.
 func TestEncryptTruncatedRepeatedly(t *testing.T) {
 	const k, count = 3, 3 * DefaultPool
@@ -59,6 +74,8 @@ func TestMalformedTruncatedCiphertextsAreRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			must.Is(t, c.CheckTruncated(1, k, b), ErrEncoding)
+			_, err := c.ParseTruncated(1, k, b)
+			must.Is(t, err, ErrEncoding)
 			must.Is(t, n.sum(t, k).AddEncoded(b), ErrEncoding)
 		})
 	}
