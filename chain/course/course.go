@@ -27,37 +27,8 @@ import (
 // ErrDamaged reports bytes that Encode never writes.
 var ErrDamaged = errors.New("course is damaged")
 
-// Servers and verifiers see the size of an encrypted course. It therefore depends only on the
-// length of the window and on whether ECG was requested, and never on the findings.
-const (
-	firstSize = 1024 // bytes for the first state, in full
-	stateSize = 140  // maximum bytes for the difference to the next state
-
-	// nextSize has room for any state with any summary of events, and for three more pauses.
-	// Epochs share that room and the bytes that their states do not use.
-	nextSize  = stateSize + 2 + strip.MaxNotesSize + 3*7
-	stripSize = 2 + strip.MaxKept
-
-	// Under ledger protocol version 6 no notes had version 3.
-	nextSizeV2 = 358
-
-	// Before ledger protocol version 6 all notes had version 1, and strips shared their room.
-	nextSizeV1, stripSizeV1 = 216, 4096
-
-	// MaxStrips is the maximum number of ECG strips in a course.
-	MaxStrips = 12
-)
-
-// Size returns the length of an encoded course for a window with the given number of epochs.
-func Size(epochs int, ecg bool) int { return size(epochs, ecg, nextSize, stripSize) }
-
-func size(epochs int, ecg bool, perEpoch, perStrip int) int {
-	n := firstSize + perEpoch*epochs
-	if ecg {
-		n += MaxStrips * perStrip
-	}
-	return n
-}
+// MaxStrips is the maximum number of ECG strips in a course.
+const MaxStrips = 12
 
 // Course holds the openings of one patient's commitments in a window, and selected ECG strips.
 type Course struct {
@@ -90,20 +61,10 @@ func (c Course) Chain() (chain record.Chain) {
 	return chain
 }
 
-// counters returns pointers to the fields of a state that never decrease.
-func counters(s *zk.State) []*uint64 {
-	out := []*uint64{&s.LastTS, &s.N, &s.M, &s.NN50, &s.NIRR, &s.OBS, &s.REJ, &s.S1, &s.S2, &s.D2, &s.H1, &s.H2,
-		&s.Analysable, &s.Irregular, &s.Pauses}
-	for i := range s.Bins {
-		out = append(out, &s.Bins[i])
-	}
-	return out
-}
-
-// Decode is the inverse of [Course.Encode]. The caller must compare [Course.Chain] with the ledger
+// Decode is the inverse of [Format.Encode]. The caller must compare [Course.Chain] with the ledger
 // to authenticate the states.
-func Decode(b []byte) (c Course, err error) {
-	if len(b) < firstSize || len(b) > Size(stat.MaxCourse, true) {
+func (f Format) Decode(b []byte) (c Course, err error) {
+	if len(b) < firstSize || len(b) > f.Size(stat.MaxCourse, true) {
 		return c, fmt.Errorf("%w: %d bytes", ErrDamaged, len(b))
 	}
 	r := bytes.NewReader(b[2:])
@@ -113,7 +74,7 @@ func Decode(b []byte) (c Course, err error) {
 		if i > 0 {
 			p.State = c.Points[i-1].State
 		}
-		if err := p.readDelta(r, i > 0); err != nil {
+		if err := p.readDelta(r, f, i > 0); err != nil {
 			return Course{}, fmt.Errorf("%w: state %d: %w", ErrDamaged, i, err)
 		}
 	}
@@ -134,7 +95,7 @@ func Decode(b []byte) (c Course, err error) {
 }
 
 // readDelta advances p, which holds the previous state, by the next encoded difference.
-func (p *Point) readDelta(r *bytes.Reader, later bool) error {
+func (p *Point) readDelta(r *bytes.Reader, f Format, later bool) error {
 	var err error
 	next := func() uint64 {
 		v, e := binary.ReadUvarint(r)
@@ -146,7 +107,7 @@ func (p *Point) readDelta(r *bytes.Reader, later bool) error {
 		return errors.New("epoch or interval out of range")
 	}
 	p.Epoch, p.LastRR = p.Epoch+uint32(epoch), uint16(last)
-	for _, v := range counters(&p.State) {
+	for _, v := range f.counters(&p.State) {
 		more := next()
 		if *v+more < *v {
 			return errors.New("a sum wraps")
@@ -174,12 +135,12 @@ func (p *Point) readDelta(r *bytes.Reader, later bool) error {
 func Totals(s zk.State) stat.Totals {
 	return stat.Totals{N: s.N, S1: s.S1, S2: s.S2, M: s.M, D2: s.D2, NN50: s.NN50, NIRR: s.NIRR,
 		H1: s.H1, H2: s.H2, OBS: s.OBS, REJ: s.REJ, Bins: s.Bins,
-		Analysable: s.Analysable, Irregular: s.Irregular, Pauses: s.Pauses}
+		Analysable: s.Analysable, Irregular: s.Irregular, Pauses: s.Pauses, All: stat.Moments(s.All)}
 }
 
 // StateOf returns an uncommitted state with the given sums.
 func StateOf(epoch uint32, t stat.Totals) zk.State {
 	return zk.State{Epoch: epoch, N: t.N, S1: t.S1, S2: t.S2, M: t.M, D2: t.D2, NN50: t.NN50, NIRR: t.NIRR,
 		H1: t.H1, H2: t.H2, OBS: t.OBS, REJ: t.REJ, Bins: t.Bins,
-		Analysable: t.Analysable, Irregular: t.Irregular, Pauses: t.Pauses}
+		Analysable: t.Analysable, Irregular: t.Irregular, Pauses: t.Pauses, All: zk.Moments(t.All)}
 }

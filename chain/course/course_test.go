@@ -62,7 +62,7 @@ func day(t testing.TB, epochs int, ill bool, seed uint64) course.Course {
 // encoded is a course as a gateway writes it.
 func encoded(t testing.TB, c course.Course, epochs int, ecg bool) []byte {
 	t.Helper()
-	plain, err := c.Encode(epochs, ecg)
+	plain, err := course.NotesV3.Encode(c, epochs, ecg)
 	must.OK(t, err)
 	return plain
 }
@@ -83,7 +83,7 @@ func TestACourseOpensToOneKey(t *testing.T) {
 		sizes = append(sizes, len(sealed))
 		opened, err := key.Open(sealed, of)
 		must.OK(t, err)
-		got, err := course.Decode(opened)
+		got, err := course.NotesV3.Decode(opened)
 		must.OK(t, err)
 		must.Equal(t, got, want)
 		for name, wrong := range map[string]course.Context{
@@ -96,7 +96,7 @@ func TestACourseOpensToOneKey(t *testing.T) {
 			}
 		}
 	}
-	if want := course.Size(288, true) + course.Overhead; sizes[0] != want || sizes[1] != want {
+	if want := course.NotesV3.Size(288, true) + course.Overhead; sizes[0] != want || sizes[1] != want {
 		t.Errorf("a healthy and an ill day have %d bytes, want %d each", sizes, want)
 	}
 	secret, err := key.Bytes()
@@ -126,7 +126,7 @@ func TestAChainFixesEveryState(t *testing.T) {
 	// A state does not contain the notes. Its values are derived from them when it is decoded.
 	honest.Points[3].Notes.Notes.Pauses[0].Ms++
 	plain := encoded(t, honest, 12, false)
-	if got, err := course.Decode(plain); err != nil || got.Chain().Digest() == want {
+	if got, err := course.NotesV3.Decode(plain); err != nil || got.Chain().Digest() == want {
 		t.Errorf("a longer pause: not seen, %v", err)
 	}
 }
@@ -138,7 +138,7 @@ func TestEncodeRefusesWhatDoesNotGrow(t *testing.T) {
 		"an epoch again":    {p[0], p[1], p[1]},
 		"more than fits in": p,
 	} {
-		if _, err := (course.Course{Points: wrong}).Encode(2, false); err == nil {
+		if _, err := course.NotesV3.Encode(course.Course{Points: wrong}, 2, false); err == nil {
 			t.Errorf("%s: taken", name)
 		}
 	}
@@ -151,28 +151,30 @@ func TestDecodeIsTheInverse(t *testing.T) {
 		b := slices.Clone(whole)
 		at := rapid.IntRange(0, len(b)-1).Draw(t, "at")
 		b[at] ^= rapid.Byte().Draw(t, "by")
-		c, err := course.Decode(b)
+		c, err := course.NotesV3.Decode(b)
 		if err != nil {
 			return
 		}
-		again, err := c.Encode(4, len(c.Strips) > 0)
+		again, err := course.NotesV3.Encode(c, 4, len(c.Strips) > 0)
 		if err != nil {
 			return // more strips than are sent
 		}
-		if twice, err := course.Decode(again); err != nil || !reflect.DeepEqual(twice.Points, c.Points) {
+		if twice, err := course.NotesV3.Decode(again); err != nil || !reflect.DeepEqual(twice.Points, c.Points) {
 			t.Fatalf("byte %d: decoded, and encoded otherwise: %v", at, err)
 		}
 	})
 }
 
 func FuzzDecode(f *testing.F) {
-	f.Add(make([]byte, course.Size(0, false)))
+	f.Add(make([]byte, course.NotesV3.Size(0, false)))
 	c := day(f, 3, true, 1)
 	note(c, 1, piece(event.Asystole, 1, 280, 300))
 	f.Add(encoded(f, c, 3, false))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if c, err := course.Decode(b); err == nil {
-			telling(c, 12)
+		for _, format := range []course.Format{course.NotesV3, course.AllIntervals} {
+			if c, err := format.Decode(b); err == nil {
+				telling(c, 12)
+			}
 		}
 	})
 }

@@ -16,12 +16,12 @@ const (
 	notesOmitted = 1
 )
 
-// Encode encodes a course for a window with the given number of epochs, padded to [Size]. It writes
-// the first state in full and the others as differences. All events and [MaxStrips] strips of a
-// [strip.Tape] always fit. Lists of pauses share the remaining room, and each list that does not
-// fit is marked; see [Point.PausesOmitted].
-func (c Course) Encode(epochs int, ecg bool) ([]byte, error) {
-	states, err := c.encodeStates()
+// Encode encodes a course for a window with the given number of epochs, padded to [Format.Size].
+// It writes the first state in full and the others as differences, without the sums that the format
+// lacks. All events and [MaxStrips] strips of a [strip.Tape] always fit. Lists of pauses share the
+// remaining room, and each list that does not fit is marked; see [Point.PausesOmitted].
+func (f Format) Encode(c Course, epochs int, ecg bool) ([]byte, error) {
+	states, err := c.encodeStates(f)
 	if err != nil {
 		return nil, err
 	}
@@ -29,16 +29,16 @@ func (c Course) Encode(epochs int, ecg bool) ([]byte, error) {
 		c.Strips = nil
 	}
 	c.Strips = c.Strips[:min(len(c.Strips), MaxStrips)]
-	room := Size(epochs, false)
+	room := f.Size(epochs, false)
 	points := c.fitPauses(room - 2 - len(slices.Concat(states...)))
-	b := binary.BigEndian.AppendUint16(make([]byte, 0, Size(epochs, ecg)), uint16(len(points)))
+	b := binary.BigEndian.AppendUint16(make([]byte, 0, f.Size(epochs, ecg)), uint16(len(points)))
 	for i, p := range points {
 		b = append(append(b, states[i]...), p.encodeNotes()...)
 	}
 	if len(points) > epochs+1 || len(b) > room {
 		return nil, fmt.Errorf("encode course: %d states in %d bytes do not fit into %d epochs", len(points), len(b), epochs)
 	}
-	size := Size(epochs, ecg)
+	size := f.Size(epochs, ecg)
 	for _, s := range c.Strips {
 		// Only data stored by an earlier build can have oversized strips or omitted notes.
 		if i := c.pointOf(s); len(b)+2+len(s) <= size && (i < 0 || !points[i].omitted) {
@@ -49,15 +49,15 @@ func (c Course) Encode(epochs int, ecg bool) ([]byte, error) {
 }
 
 // encodeStates encodes the difference between each state and the previous one.
-func (c Course) encodeStates() (states [][]byte, err error) {
+func (c Course) encodeStates(f Format) (states [][]byte, err error) {
 	var before zk.State
 	for i, p := range c.Points {
 		if p.Epoch < before.Epoch || i > 0 && p.Epoch == before.Epoch {
 			return nil, fmt.Errorf("encode course: epoch %d after %d", p.Epoch, before.Epoch)
 		}
 		b := binary.AppendUvarint(binary.AppendUvarint(nil, uint64(p.Epoch-before.Epoch)), uint64(p.LastRR))
-		old := counters(&before)
-		for j, v := range counters(&p.State) {
+		old := f.counters(&before)
+		for j, v := range f.counters(&p.State) {
 			if *v < *old[j] {
 				return nil, fmt.Errorf("encode course: a sum of epoch %d is below the one before", p.Epoch)
 			}

@@ -29,9 +29,16 @@ func note(c course.Course, i int, events ...event.Event) {
 // TestAnIllDayFitsWhole into the size of a healthy one: the largest sums that an epoch can have, every
 // slot used, three pauses in each epoch, and twelve strips of the largest size.
 func TestAnIllDayFitsWhole(t *testing.T) {
+	t.Run("version 7", func(t *testing.T) { expectIllDayFits(t, course.NotesV3, stat.Moments{}) })
+	t.Run("version 8", func(t *testing.T) {
+		expectIllDayFits(t, course.AllIntervals, stat.Moments{N: 1515, S1: stat.MaxEpochRR, S2: 1 << 34, M: 1515, D2: 1 << 34})
+	})
+}
+
+func expectIllDayFits(t *testing.T, format course.Format, all stat.Moments) {
 	healthy, ill := day(t, 288, false, 1), day(t, 288, true, 1)
 	largest := stat.Totals{N: stat.MaxEpochBeats, M: stat.MaxEpochBeats, NN50: stat.MaxEpochBeats, NIRR: stat.MaxEpochBeats, OBS: 300,
-		REJ: stat.MaxEpochRejected, S1: stat.MaxEpochRR, S2: 1 << 34, D2: 1 << 34, H1: 1 << 27, H2: 1 << 34, Analysable: 1, Irregular: 1, Pauses: 127}
+		REJ: stat.MaxEpochRejected, S1: stat.MaxEpochRR, S2: 1 << 34, D2: 1 << 34, H1: 1 << 27, H2: 1 << 34, Analysable: 1, Irregular: 1, Pauses: 127, All: all}
 	for k := range stat.MaxEpochBeats / 128 {
 		largest.Bins[k] = 128
 	}
@@ -52,11 +59,12 @@ func TestAnIllDayFitsWhole(t *testing.T) {
 		}
 		note(ill, i, events...)
 	}
-	plain := encoded(t, ill, 288, true)
-	if got, want := len(plain), len(encoded(t, healthy, 288, true)); got != want {
-		t.Errorf("an ill day has %d bytes, a healthy one %d", got, want)
-	}
-	got, err := course.Decode(plain)
+	plain, err := format.Encode(ill, 288, true)
+	must.OK(t, err)
+	ofHealthy, err := format.Encode(healthy, 288, true)
+	must.OK(t, err)
+	must.Equal(t, len(plain), len(ofHealthy))
+	got, err := format.Decode(plain)
 	must.OK(t, err)
 	must.Equal(t, got, ill)
 	if n := len(got.Points[288].Notes.WithoutPauses().Encode()); n != strip.MaxNotesSize {
@@ -80,7 +88,7 @@ func TestPausesWithoutRoomAreMarked(t *testing.T) {
 				note(c, i, piece(event.Pause, i, 10, 14))
 			}
 		}
-		got, err := course.Decode(encoded(t, c, 288, true))
+		got, err := course.NotesV3.Decode(encoded(t, c, 288, true))
 		if err != nil || got.Chain().Digest() != c.Chain().Digest() {
 			t.Fatalf("version %d: read back with another chain: %v", version, err)
 		}

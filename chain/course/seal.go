@@ -26,17 +26,9 @@ const (
 )
 
 // SealedSize returns the length of each part of an ANSWER to q.
-func SealedSize(q *record.Query) int { return sealedSize(q, nextSize, stripSize) }
-
-// SealedSizeV2 is [SealedSize] for a query that was registered under protocol version 6.
-func SealedSizeV2(q *record.Query) int { return sealedSize(q, nextSizeV2, stripSize) }
-
-// SealedSizeV1 is [SealedSize] for a query that was registered before protocol version 6.
-func SealedSizeV1(q *record.Query) int { return sealedSize(q, nextSizeV1, stripSizeV1) }
-
-func sealedSize(q *record.Query, perEpoch, perStrip int) int {
+func (f Format) SealedSize(q *record.Query) int {
 	spec, _ := stat.ParseSpec(q.Statistic, q.Params) // the state machine has validated it
-	return size(int((q.To-q.From)/record.WindowGrain), spec.ECG, perEpoch, perStrip) + Overhead
+	return f.Size(int((q.To-q.From)/record.WindowGrain), spec.ECG) + Overhead
 }
 
 // Key is a querier's one-time key pair for the courses of one query.

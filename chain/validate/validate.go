@@ -142,23 +142,37 @@ func (v *Validator) parseAnswer(a *Answer) (items []zk.Item, f *Fault) {
 }
 
 // parseCiphertext accepts only the encoding that the query prescribes. It returns nil for a truncated
-// ciphertext, which has no proof to be paired with.
+// ciphertext that has no proof to be paired with.
 func (v *Validator) parseCiphertext(data []byte) (*he.Ciphertext, error) {
-	if v.Query.Truncated() {
-		return nil, v.HE.CheckTruncated(v.Query.KeyGeneration, fsm.K, data)
+	switch {
+	case !v.Query.Truncated():
+		return v.HE.ParseCiphertext(v.Query.KeyGeneration, data)
+	case v.Query.Proven():
+		return v.HE.ParseTruncated(v.Query.KeyGeneration, fsm.K, data)
 	}
-	return v.HE.ParseCiphertext(v.Query.KeyGeneration, data)
+	return nil, v.HE.CheckTruncated(v.Query.KeyGeneration, fsm.K, data)
+}
+
+// Protocol is a version of the ledger protocol, such as that of an [fsm.Query] or an [fsm.State].
+type Protocol interface{ Has(fsm.Feature) bool }
+
+// CourseFormat returns the format that a protocol version prescribes for patient trends.
+func CourseFormat(p Protocol) course.Format {
+	switch {
+	case p.Has(fsm.AllIntervals):
+		return course.AllIntervals
+	case p.Has(fsm.NotesV3):
+		return course.NotesV3
+	case p.Has(fsm.NotesV2):
+		return course.NotesV2
+	}
+	return course.NotesV1
 }
 
 // checkSealed validates an answer for a patient trend, whose content only the querier can decrypt.
 // It checks the digests, and that every patient's sealed data has the same fixed size.
 func (v *Validator) checkSealed(a *Answer, perPart int) *Fault {
-	size := course.SealedSize(v.Query.Record)
-	if !v.Query.Has(fsm.NotesV2) {
-		size = course.SealedSizeV1(v.Query.Record)
-	} else if !v.Query.Has(fsm.NotesV3) {
-		size = course.SealedSizeV2(v.Query.Record)
-	}
+	size := CourseFormat(v.Query).SealedSize(v.Query.Record)
 	for i, part := range a.Record.Parts {
 		if data := a.Blobs[perPart*i]; len(data) != size || sha256.Sum256(data) != part.Ciphertext {
 			return fault(record.CodeMalformed, "part %d: %d bytes, want %d, or another digest", i, len(data), size)

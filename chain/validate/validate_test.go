@@ -83,20 +83,43 @@ func TestAQueryAcceptsOneEncoding(t *testing.T) {
 	for _, tt := range []struct {
 		options fsmtest.Options
 		size    int
-	}{{fsmtest.Options{}, 57_712}, {fsmtest.Options{Proofs: true}, 108_592}, {fsmtest.Options{Protocol: 6}, 108_592}} {
+	}{
+		{fsmtest.Options{}, truncatedSize},
+		{fsmtest.Options{Proofs: true, Protocol: 7}, wholeSize},
+		{fsmtest.Options{Protocol: 6}, wholeSize},
+	} {
 		l, j := asking(t, tt.options)
-		j.Verify = func(context.Context, record.Hash, []zk.Item) ([]int, error) { return nil, nil }
-		ct := fsmtest.Encrypted(t, j.HE, fsmtest.NewKey(t, j.HE, l.Cluster, j.Query.KeyGeneration).Public, 1)
-		for _, data := range [][]byte{ct.Bytes(), ct.Truncated(fsm.K - 8), ct.Truncated(fsm.K), ct.Truncated(fsm.K + 8)} {
-			blobs := [][]byte{data}
-			if tt.options.Proofs {
-				blobs = append(blobs, []byte("proof"))
-			}
-			faults, err := j.Check(t.Context(), []*validate.Answer{answered(l, j.Query, "gateway/gw-1", blobs...)})
-			must.OK(t, err)
-			if (faults[0] == nil) != (len(data) == tt.size) {
-				t.Errorf("%+v, %d bytes: %v; want only %d accepted", tt.options, len(data), faults[0], tt.size)
-			}
+		expectOneEncoding(t, l, j, tt.size)
+	}
+}
+
+// Bytes of a ciphertext in its two encodings.
+const wholeSize, truncatedSize = 108_592, 57_712
+
+// expectOneEncoding requires that only a ciphertext of the given size is accepted, and that the
+// statement of its proof has exactly the coefficients that were sent.
+func expectOneEncoding(t *testing.T, l *fsmtest.Ledger, j *validate.Validator, size int) {
+	t.Helper()
+	ct := fsmtest.Encrypted(t, j.HE, fsmtest.NewKey(t, j.HE, l.Cluster, j.Query.KeyGeneration).Public, 1)
+	c0, c1 := ct.Residues()
+	if size == truncatedSize {
+		c0 = c0.Head(256)
+	}
+	j.Verify = func(_ context.Context, _ record.Hash, items []zk.Item) ([]int, error) {
+		st := items[0].Statement.(zk.AnswerStatement)
+		must.Equal(t, st.C0, zk.Residues(c0))
+		must.Equal(t, st.C1, zk.Residues(c1))
+		return nil, nil
+	}
+	for _, data := range [][]byte{ct.Bytes(), ct.Truncated(fsm.K - 8), ct.Truncated(fsm.K), ct.Truncated(fsm.K + 8)} {
+		blobs := [][]byte{data}
+		if j.Query.Proven() {
+			blobs = append(blobs, []byte("proof"))
+		}
+		faults, err := j.Check(t.Context(), []*validate.Answer{answered(l, j.Query, "gateway/gw-1", blobs...)})
+		must.OK(t, err)
+		if (faults[0] == nil) != (len(data) == size) {
+			t.Errorf("proof system %s, %d bytes: %v; want only %d accepted", j.Query.ProofSystem(), len(data), faults[0], size)
 		}
 	}
 }
@@ -152,7 +175,7 @@ func TestCiphertexts(t *testing.T) {
 func TestCourses(t *testing.T) {
 	l, j := asking(t, fsmtest.Options{Proofs: true})
 	fsmtest.Asking(j.Query.Record, stat.Course, 0)
-	sealed, commitments := make([]byte, course.SealedSize(j.Query.Record)), []byte("commitments")
+	sealed, commitments := make([]byte, validate.CourseFormat(j.Query).SealedSize(j.Query.Record)), []byte("commitments")
 	for name, tt := range map[string]struct {
 		signed, came [][]byte
 		right        bool
@@ -173,14 +196,19 @@ func TestCourses(t *testing.T) {
 // TestTheSizeOfACourseFollowsTheProtocol checks that queries of older protocol versions keep their sizes.
 func TestTheSizeOfACourseFollowsTheProtocol(t *testing.T) {
 	for protocol, size := range map[int]func(epochs int) int{
-		fsm.TallyVersion: func(epochs int) int { return 1024 + 216*epochs + 1136 },
-		int(fsm.NotesV2): func(epochs int) int { return 1024 + 358*epochs + 1136 },
-		int(fsm.NotesV3): func(epochs int) int { return 1024 + 427*epochs + 1136 },
+		fsm.TallyVersion:      func(epochs int) int { return 1024 + 216*epochs + 1136 },
+		int(fsm.NotesV2):      func(epochs int) int { return 1024 + 358*epochs + 1136 },
+		int(fsm.NotesV3):      func(epochs int) int { return 1024 + 427*epochs + 1136 },
+		int(fsm.AllIntervals): func(epochs int) int { return 1024 + 444*epochs + 1136 },
 	} {
+		if protocol > fsm.Version {
+			continue
+		}
 		l := fsmtest.Keyed(t, fsmtest.Options{Protocol: protocol})
 		j := &validate.Validator{Origin: l.State.Origin(), Query: l.Query(l.Ask(l.QueryRecord()))}
 		q := fsmtest.Asking(j.Query.Record, stat.Course, 0)
-		for _, n := range []int{course.SealedSizeV1(q), course.SealedSizeV2(q), course.SealedSize(q)} {
+		for _, format := range []course.Format{course.NotesV1, course.NotesV2, course.NotesV3, course.AllIntervals} {
+			n := format.SealedSize(q)
 			faults, err := j.Check(t.Context(), []*validate.Answer{answered(l, j.Query, "gateway/gw-1", make([]byte, n))})
 			if want := size(int((q.To - q.From) / record.WindowGrain)); err != nil || (faults[0] == nil) != (n == want) {
 				t.Errorf("rules %d, %d bytes: %v, %v; want only %d accepted", protocol, n, faults, err, want)

@@ -68,7 +68,7 @@ func MeasureSingle(ctx context.Context, rows int, proofKeys *zk.Keys) (s Single,
 	if s.Decrypt, err = c.timeDecryption(ctx, ct.Bytes()); err != nil || proofKeys == nil {
 		return s, err
 	}
-	st, witness, err := c.statement(ct, w, m[:], state)
+	st, witness, err := c.statement(proofKeys.System(), ct, w, m[:], state)
 	if err != nil {
 		return s, err
 	}
@@ -214,15 +214,19 @@ func stateOf(rows int) (s zk.State) {
 }
 
 // statement returns the statement that ct encrypts the sums of state since
-// enrolment, with its witness.
-func (c *committee) statement(ct *he.Ciphertext, w *he.Witness, m []uint16, state zk.State) (st zk.AnswerStatement, witness zk.AnswerWitness, err error) {
+// enrolment, as a proof system has it, with its witness.
+func (c *committee) statement(system string, ct *he.Ciphertext, w *he.Witness, m []uint16, state zk.State) (st zk.AnswerStatement, witness zk.AnswerWitness, err error) {
 	key, err := keys.PrepareKey(c.public)
 	if err != nil {
 		return st, witness, err
 	}
 	c0, c1 := ct.Residues()
+	data := ct.Bytes()
+	if system == zk.System3 {
+		c0, data = c0.Head(stat.K), ct.Truncated(stat.K)
+	}
 	st = zk.AnswerStatement{Origin: "bench.example", Gateway: "gateway/gw-1", PKID: key.ID, From: 1, To: uint64(state.Epoch) + 1,
 		Pseudonyms: [][16]byte{{1}}, Sel: uint64(selection), Start: [][32]byte{zk.GenesisCommitment()}, End: [][32]byte{state.Commit()},
-		Ciphertext: he.DigestOf(ct.Bytes()), C0: zk.Residues(c0), C1: zk.Residues(c1), PublicKey: key.Prepared}
+		Ciphertext: he.DigestOf(data), C0: zk.Residues(c0), C1: zk.Residues(c1), PublicKey: key.Prepared}
 	return st, zk.AnswerWitness{U: w.U, E0: w.E0, E1: w.E1, M: m, Start: []zk.State{{}}, End: []zk.State{state}}, nil
 }

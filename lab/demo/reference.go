@@ -72,7 +72,7 @@ func compareWithStores(written *provision.Written, l *findings, a map[string]jso
 	patients := 0
 	for _, path := range q.AcceptedGateways() {
 		id := strings.TrimPrefix(path, record.RoleGateway+"/")
-		sums, err := storedTotals(written, id, l, q.Record.From, q.Record.To)
+		sums, err := storedTotals(written, id, l, spec, q.Record.From, q.Record.To)
 		if err != nil {
 			return comparison{}, fmt.Errorf("store of %s: %w", id, err)
 		}
@@ -114,7 +114,7 @@ func storedCells(written *provision.Written, id string, l *findings, spec stat.S
 		return nil, err
 	}
 	for _, c := range cells {
-		sums, err := storedTotals(written, id, l, uint64(c.From), uint64(c.To))
+		sums, err := storedTotals(written, id, l, spec, uint64(c.From), uint64(c.To))
 		if err != nil {
 			return nil, err
 		}
@@ -145,7 +145,7 @@ func compareFields(want stat.Result, a map[string]json.RawMessage, patients, gat
 // storedTotals reads from a gateway's store the totals over [from, to) of the
 // patients in its answer. If one of its SAMPLEs was rejected, the totals come
 // from the commitments, because that epoch's beats count nowhere.
-func storedTotals(written *provision.Written, id string, l *findings, from, to uint64) (sums []stat.Totals, err error) {
+func storedTotals(written *provision.Written, id string, l *findings, spec stat.Spec, from, to uint64) (sums []stat.Totals, err error) {
 	path := record.RoleGateway + "/" + id
 	cfg, err := config.ReadNode(nodeFile(written, id))
 	if err != nil {
@@ -163,6 +163,9 @@ func storedTotals(written *provision.Written, id string, l *findings, from, to u
 				continue
 			}
 			t, err := windowTotals(st, patient, l.query, from, to)
+			if err == nil && spec.All {
+				t.All, err = allIntervals(st, patient, from, to)
+			}
 			if l.rejected[path] {
 				t, err = committedTotals(st, patient, l.query, from, to)
 			}
@@ -190,6 +193,27 @@ func windowTotals(st *store.Store, patient string, q *fsm.Query, from, to uint64
 		return st.RecordedWindow(patient, first, end)
 	}
 	return st.Window(patient, first, end)
+}
+
+// allIntervals returns the sums of all intervals of a patient's closed epochs in [from, to). It
+// computes them from the stored beats, and so depends on neither prefix sums nor commitments.
+func allIntervals(st *store.Store, patient string, from, to uint64) (stat.Moments, error) {
+	var sum stat.Totals
+	var after store.Chain
+	for k := int64(0); ; k++ {
+		next, ok, err := st.NextEpoch(patient, k)
+		if err != nil || !ok || next >= int64(to/record.WindowGrain) {
+			return sum.All, err
+		}
+		e, _, err := st.Epoch(patient, next, after)
+		if err != nil {
+			return stat.Moments{}, err
+		}
+		if next >= int64(from/record.WindowGrain) {
+			sum.Add(e.Totals)
+		}
+		k, after = next, e.End
+	}
 }
 
 // committedTotals returns the difference of the two committed states that an

@@ -41,7 +41,7 @@ func sameSums(t *testing.T, st *store.Store) (epochs int, s zk.State) {
 		}
 		added, err := st.Window(patient, next, next+1)
 		must.OK(t, err)
-		if want.Add(added); course.Totals(end) != want {
+		if want.Add(added); course.Totals(end) != withoutAll(want) {
 			t.Fatalf("epoch %d: the state has %+v, the prefix sums are %+v", next, course.Totals(end), want)
 		}
 		if int64(end.LastTS) != e.End.At/1000 || int32(end.LastRR) != e.End.RR {

@@ -6,6 +6,7 @@ import (
 	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/chain/validate"
 	"statnet/crypto/zk"
 	"statnet/ecg/strip"
 	"statnet/stat"
@@ -43,7 +44,7 @@ func (g *Gateway) sealCourse(p *plan, x contribution, key []byte) (part store.Pa
 			return part, err
 		}
 	}
-	plain, err := c.Encode(int(p.to-p.from), p.spec.ECG)
+	plain, err := validate.CourseFormat(p.query).Encode(c, int(p.to-p.from), p.spec.ECG)
 	if err != nil {
 		return part, err
 	}

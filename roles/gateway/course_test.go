@@ -5,7 +5,9 @@ import (
 	"testing"
 
 	"statnet/chain/course"
+	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/chain/validate"
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/fsmtest"
@@ -35,7 +37,9 @@ func (w *gatewayUnderTest) opened(t *testing.T, key *course.Key, a *record.Answe
 			}
 			plain, err := key.Open(b, course.Context{Query: w.id, Gateway: w.Gateway.path, Patient: a.Parts[0].Patients[0]})
 			must.OK(t, err)
-			c, err := course.Decode(plain)
+			var format course.Format
+			w.ledger.View(func(s *fsm.State) { format = validate.CourseFormat(s.PeekQuery(w.id)) })
+			c, err := format.Decode(plain)
 			must.OK(t, err)
 			return c
 		}
@@ -74,7 +78,7 @@ func TestTheLongestCourseCanBeStored(t *testing.T) {
 	}
 	st := newCommitWorld(t).openStore(t)
 	defer st.Close()
-	part := store.Part{Ciphertext: make([]byte, course.Size(stat.MaxCourse, true)+course.Overhead), Proof: chain}
+	part := store.Part{Ciphertext: make([]byte, course.AllIntervals.Size(stat.MaxCourse, true)+course.Overhead), Proof: chain}
 	if err := st.SaveAnswer([32]byte{1}, store.Answer{Parts: []store.Part{part}}); err != nil {
 		t.Error(err)
 	}
@@ -114,10 +118,16 @@ func (w *gatewayUnderTest) compare(t *testing.T, c course.Course, from int64) {
 	for i, e := range epochs {
 		want, err := w.Store.Window(patient, from+int64(i), from+int64(i)+1)
 		must.OK(t, err)
-		if e.Totals != want || e.Number != from+int64(i) {
+		if withoutAll(e.Totals) != withoutAll(want) || e.Number != from+int64(i) {
 			t.Errorf("epoch %d: %d beats in %d ms, want %d in %d", e.Number, e.N, e.S1, want.N, want.S1)
 		}
 	}
+}
+
+// withoutAll returns t without the sums of all intervals, which states and store count from different times.
+func withoutAll(t stat.Totals) stat.Totals {
+	t.All = stat.Moments{}
+	return t
 }
 
 // TestACourseNeedsItsKey checks that nothing is sealed without the querier's key.

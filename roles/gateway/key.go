@@ -16,7 +16,8 @@ import (
 // ciphertext.
 type Cipher interface {
 	// EncryptProvable also returns the witness for a proof, which the caller must destroy.
-	EncryptProvable(values []uint16) (*Provable, error)
+	// truncated selects the encoding; see [fsm.Query.Truncated].
+	EncryptProvable(values []uint16, truncated bool) (*Provable, error)
 	// EncryptTruncated returns the encoding for an answer without a proof.
 	EncryptTruncated(values []uint16) ([]byte, error)
 }
@@ -24,7 +25,7 @@ type Cipher interface {
 // Provable is an unpublished ciphertext together with its encryption randomness.
 type Provable struct {
 	Bytes      []byte
-	Ciphertext *he.Ciphertext // Bytes in decoded form
+	Ciphertext *he.Ciphertext // of which Bytes is the whole or the truncated encoding
 	Key        keys.AnswerKey // the collective key, prepared for proofs
 	Witness    *he.Witness
 }
@@ -116,7 +117,7 @@ func newCipher(e *he.Encryptor, pk *he.PublicKey) cipher {
 }
 
 // EncryptProvable implements Cipher.
-func (c cipher) EncryptProvable(values []uint16) (*Provable, error) {
+func (c cipher) EncryptProvable(values []uint16, truncated bool) (*Provable, error) {
 	key, err := c.proof()
 	if err != nil {
 		return nil, err
@@ -125,7 +126,13 @@ func (c cipher) EncryptProvable(values []uint16) (*Provable, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Provable{Bytes: ct.Bytes(), Ciphertext: ct, Key: key, Witness: w}, nil
+	e := &Provable{Ciphertext: ct, Key: key, Witness: w}
+	if truncated {
+		e.Bytes = ct.Truncated(fsm.K)
+	} else {
+		e.Bytes = ct.Bytes()
+	}
+	return e, nil
 }
 
 // EncryptTruncated implements Cipher.

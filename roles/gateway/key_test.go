@@ -45,7 +45,7 @@ func (w *keyWorld) encrypt(t *testing.T, ring Keys, k *fsm.Key) (Cipher, []byte)
 	t.Helper()
 	c, err := ring.Cipher(t.Context(), k)
 	must.OK(t, err)
-	e, err := c.EncryptProvable(make([]uint16, 256))
+	e, err := c.EncryptProvable(make([]uint16, 256), false)
 	must.OK(t, err)
 	for _, generation := range []uint64{k.Generation, k.Generation + 1} {
 		if _, err := w.he.ParseCiphertext(generation, e.Bytes); (err == nil) != (generation == k.Generation) {
@@ -88,7 +88,7 @@ func TestNewEpochRetiresThePool(t *testing.T) {
 	defer ring.Close()
 	old, _ := w.encrypt(t, ring, first)
 	w.encrypt(t, ring, second)
-	if _, err := old.EncryptProvable(make([]uint16, 256)); !errors.Is(err, he.ErrClosed) {
+	if _, err := old.EncryptProvable(make([]uint16, 256), false); !errors.Is(err, he.ErrClosed) {
 		t.Errorf("Encrypt with a retired pool = %v, want %v", err, he.ErrClosed)
 	}
 	w.encrypt(t, ring, first)
@@ -111,7 +111,7 @@ func TestAKeyIsBuiltOnce(t *testing.T) {
 		t.Errorf("%d parts fetched, want the %d of one key", fetched, n)
 	}
 	ring.Close()
-	if _, err := c.EncryptProvable(make([]uint16, 256)); !errors.Is(err, he.ErrClosed) {
+	if _, err := c.EncryptProvable(make([]uint16, 256), false); !errors.Is(err, he.ErrClosed) {
 		t.Errorf("EncryptProvable after Close = %v, want %v", err, he.ErrClosed)
 	}
 }

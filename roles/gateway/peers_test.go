@@ -201,7 +201,7 @@ func (k *testKeys) Cipher(ctx context.Context, _ *fsm.Key) (Cipher, error) {
 func (k *testKeys) Close() { k.closed = true }
 
 // EncryptProvable implements Cipher.
-func (k *testKeys) EncryptProvable(m []uint16) (*Provable, error) {
+func (k *testKeys) EncryptProvable(m []uint16, _ bool) (*Provable, error) {
 	k.mu.Lock()
 	k.plain = append(k.plain, append([]uint16(nil), m...))
 	b, err := fmt.Appendf(nil, "ciphertext %d", len(k.plain)), error(nil)
@@ -214,7 +214,7 @@ func (k *testKeys) EncryptProvable(m []uint16) (*Provable, error) {
 
 // EncryptTruncated implements Cipher.
 func (k *testKeys) EncryptTruncated(m []uint16) ([]byte, error) {
-	e, err := k.EncryptProvable(m)
+	e, err := k.EncryptProvable(m, true)
 	return e.Bytes, err
 }
 

@@ -38,7 +38,7 @@ func (g *Gateway) makePart(ctx context.Context, p *plan, c Cipher, i int, part [
 		return store.Part{Ciphertext: data, Digest: blobDigest(data)}, err
 	}
 	for n := 1; ; n++ {
-		e, err := c.EncryptProvable(m[:])
+		e, err := c.EncryptProvable(m[:], p.query.Truncated())
 		if err != nil {
 			return store.Part{}, err
 		}

@@ -166,14 +166,14 @@ type clearCipher struct {
 func (c *clearCipher) Cipher(context.Context, *fsm.Key) (Cipher, error) { return c, nil }
 func (c *clearCipher) Close()                                           {}
 
-func (c *clearCipher) EncryptProvable(m []uint16) (*Provable, error) {
+func (c *clearCipher) EncryptProvable(m []uint16, _ bool) (*Provable, error) {
 	c.serial++
 	b, err := binary.Append(nil, binary.BigEndian, m)
 	return &Provable{Bytes: binary.BigEndian.AppendUint64(b, c.serial), Ciphertext: c.decoded, Witness: &he.Witness{M: slices.Clone(m)}}, err
 }
 
 func (c *clearCipher) EncryptTruncated(m []uint16) ([]byte, error) {
-	e, err := c.EncryptProvable(m)
+	e, err := c.EncryptProvable(m, true)
 	return e.Bytes, err
 }
 

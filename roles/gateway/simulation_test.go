@@ -124,7 +124,7 @@ func newSimulation(t *testing.T, c scenario) *simulation {
 	l := fsmtest.Keyed(t, fsmtest.Options{Proofs: c.proofs, Patients: 3})
 	key, err := realKey{t}.Cipher(t.Context(), nil)
 	must.OK(t, err)
-	zero, err := key.EncryptProvable(make([]uint16, stat.K))
+	zero, err := key.EncryptProvable(make([]uint16, stat.K), false)
 	must.OK(t, err)
 	s := &simulation{Ward: fsmtest.NewWard(l), t: t, r: rand.New(rand.NewPCG(c.seed, simulatedDays)), cipher: &clearCipher{decoded: zero.Ciphertext},
 		planner: disclosure.NewPlanner(l.Index), lists: map[record.Hash][]byte{}, latest: map[oracle.Question]oracle.Result{}, counts: map[string]int{}}

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/chain/validate"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/wire"
@@ -19,7 +20,7 @@ import (
 func (c *cluster) course(id record.Hash, gateway string, edit func(*answers.Item, *record.Answer)) (item answers.Item) {
 	c.live.Change(func(l *fsmtest.Ledger) {
 		a, q := l.AnswerRecord(id, gateway), l.Query(id)
-		sealed := make([]byte, course.SealedSize(q.Record))
+		sealed := make([]byte, validate.CourseFormat(q).SealedSize(q.Record))
 		item.Blobs = [][]byte{sealed}
 		if q.Proven() {
 			item.Blobs = append(item.Blobs, fsm.ChainOf(l.State.Links(q, l.State.Bounds(q, q.SegmentsAt(gateway))[0])))
@@ -68,7 +69,7 @@ func TestClusterAnswersACourse(t *testing.T) {
 func TestTheLongestCourseCanBeHandedIn(t *testing.T) {
 	q := &record.Query{To: stat.MaxCourse * record.WindowGrain, Statistic: string(stat.Course),
 		Params: stat.Spec{Statistic: stat.Course, Signal: stat.RR, ECG: true}.Params()}
-	if n := course.SealedSize(q); n > wire.MaxItemBlob || n < wire.MaxItemBlob/2 {
+	if n := course.AllIntervals.SealedSize(q); n > wire.MaxItemBlob || n < wire.MaxItemBlob/2 {
 		t.Errorf("%d bytes, of which %d can be handed in", n, wire.MaxItemBlob)
 	}
 }

@@ -64,7 +64,8 @@ func (b *realProver) commit(epoch uint64) {
 		if h := b.states[c.Patient]; len(h) > 0 {
 			old = h[len(h)-1]
 		}
-		in := zk.EpochInput{Epoch: uint32(epoch), Observed: 300, Rhythm: true, Beats: []zk.Beat{{RR: uint16(800 + 10*i), Gap: epoch*300_000 + 2000 - old.LastTS}}}
+		in := zk.EpochInput{Epoch: uint32(epoch), Observed: 300, Rhythm: true, All: b.zk.System() == zk.System3,
+			Beats: []zk.Beat{{RR: uint16(800 + 10*i), Gap: epoch*300_000 + 2000 - old.LastTS}}}
 		_, _ = rand.Read(in.Rho[:])
 		state := orFatal(old.Apply(in))(b.t)
 		com := state.Commit()
@@ -108,12 +109,12 @@ func (b *realProver) answerOf(id record.Hash, gateway string) answers.Item {
 	defer enc.Close()
 	ct, w, err := enc.Encrypt(m)
 	must.OK(b.t, err)
-	key := orFatal(keys.PrepareKey(b.key.Public))(b.t)
-	st := orFatal(keys.AnswerStatement(b.Origin, q, gateway, 0, own, fsm.Opened(bounds), key, ct.Digest(), ct))(b.t)
+	key, data := orFatal(keys.PrepareKey(b.key.Public))(b.t), fsmtest.Encode(q, ct)
+	st := orFatal(keys.AnswerStatement(b.Origin, q, gateway, 0, own, fsm.Opened(bounds), key, he.DigestOf(data), ct))(b.t)
 	proof := orFatal(b.zk.ProveAnswer(b.t.Context(), st, zk.AnswerWitness{U: w.U, E0: w.E0, E1: w.E1, M: w.M, Start: start, End: end}))(b.t)
 	a := b.l.AnswerRecord(id, gateway)
-	a.Parts[0].Ciphertext, a.Parts[0].Proof = ct.Digest(), he.DigestOf(proof)
-	return answers.Item{Leaf: b.l.Seal(gateway, a), Blobs: [][]byte{ct.Bytes(), proof}}
+	a.Parts[0].Ciphertext, a.Parts[0].Proof = he.DigestOf(data), he.DigestOf(proof)
+	return answers.Item{Leaf: b.l.Seal(gateway, a), Blobs: [][]byte{data, proof}}
 }
 
 // ProveShare implements he.ShareProver.

@@ -65,7 +65,7 @@ func BenchmarkAnswers(b *testing.B) {
 				work.Wait()
 				sum := orFatal(r.HE.NewSum(box.q.KeyGeneration, fsm.K))(b)
 				for i := range n {
-					must.OK(b, sum.Add(orFatal(r.HE.ParseCiphertext(box.q.KeyGeneration, all[i%len(all)].Blobs[0]))(b)))
+					must.OK(b, sum.AddEncoded(all[i%len(all)].Blobs[0]))
 				}
 			}
 			b.ReportMetric(float64((cpuTime(b)-start).Microseconds())/1000/float64(times*n), "CPU-ms/answer")

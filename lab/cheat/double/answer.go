@@ -17,6 +17,7 @@ import (
 type draft struct {
 	made       *gateway.Provable // its Bytes are published under their own digest
 	cipher     gateway.Cipher
+	truncated  bool               // the query prescribes the truncated encoding
 	st         zk.AnswerStatement // the true statement
 	w          zk.AnswerWitness
 	editRecord func(*record.Answer) // changes the signed record; may be nil
@@ -72,14 +73,14 @@ type forgerCipher struct {
 }
 
 // EncryptProvable implements gateway.Cipher: it records each ciphertext as a draft.
-func (c forgerCipher) EncryptProvable(values []uint16) (*gateway.Provable, error) {
-	e, err := c.Cipher.EncryptProvable(values)
+func (c forgerCipher) EncryptProvable(values []uint16, truncated bool) (*gateway.Provable, error) {
+	e, err := c.Cipher.EncryptProvable(values, truncated)
 	if err != nil {
 		return nil, err
 	}
 	c.l.mu.Lock()
 	defer c.l.mu.Unlock()
-	c.l.drafts[sha256.Sum256(e.Bytes)] = &draft{made: e, cipher: c.Cipher}
+	c.l.drafts[sha256.Sum256(e.Bytes)] = &draft{made: e, cipher: c.Cipher, truncated: truncated}
 	return e, nil
 }
 
@@ -115,6 +116,23 @@ func (l *answerForger) prove(ctx context.Context, what string, st zk.AnswerState
 func currentManifest(ledger interface{ View(look func(*fsm.State)) }) (manifest record.Hash) {
 	ledger.View(func(s *fsm.State) { manifest = s.Manifest() })
 	return manifest
+}
+
+// currentSystem returns the name of the cluster's proof system.
+func currentSystem(g *gateway.Gateway) (system string) {
+	g.Ledger.View(func(s *fsm.State) { system = s.ProofSystem() })
+	return system
+}
+
+// encrypt returns another ciphertext in the draft's encoding, and the polynomials that a statement
+// about it has.
+func (d *draft) encrypt(m []uint16) (*gateway.Provable, pair, error) {
+	e, err := d.cipher.EncryptProvable(m, d.truncated)
+	if err != nil {
+		return nil, pair{}, err
+	}
+	c0, c1 := e.Ciphertext.Residues()
+	return e, pair{zk.Residues(c0.Head(len(d.st.C0.Q0))), zk.Residues(c1)}, nil
 }
 
 // publish replaces the ciphertext and returns its digest.

@@ -25,11 +25,10 @@ func (d *draft) reencrypt(st zk.AnswerStatement, w zk.AnswerWitness) (zk.AnswerS
 	if err != nil {
 		return st, w, err
 	}
-	e, err := d.cipher.EncryptProvable(m)
+	e, ct, err := d.encrypt(m)
 	if err != nil {
 		return st, w, err
 	}
-	ct := pairOf(e.Ciphertext)
 	st.C0, st.C1 = ct.c0, ct.c1
 	st.Ciphertext = d.publish(e.Bytes)
 	w.U, w.E0, w.E1, w.M = e.Witness.U, e.Witness.E0, e.Witness.E1, e.Witness.M
@@ -73,9 +72,10 @@ func commitments(states []zk.State) (out [][32]byte) {
 const epochMS = record.WindowGrain * 1000
 
 // syntheticMinute returns an epoch with a minute of synthetic heartbeats.
-func syntheticMinute(old zk.State, epoch uint32) zk.EpochInput {
+func syntheticMinute(old zk.State, epoch uint32, system string) zk.EpochInput {
 	start := uint64(epoch) * epochMS
-	in := zk.EpochInput{Epoch: epoch, Observed: 60, Rhythm: true, Beats: []zk.Beat{{RR: 600, Gap: start + 1000 - old.LastTS}}}
+	in := zk.EpochInput{Epoch: epoch, Observed: 60, Rhythm: true, All: system == record.ProofAllIntervals,
+		Beats: []zk.Beat{{RR: 600, Gap: start + 1000 - old.LastTS}}}
 	for range 99 {
 		in.Beats = append(in.Beats, zk.Beat{RR: 600})
 	}
@@ -98,7 +98,7 @@ func OtherHistory(g *gateway.Gateway) {
 	})
 	forgeAnswers(g, func(ctx context.Context, l *answerForger, d *draft) (zk.Proof, error) {
 		old := d.w.Start[0]
-		input := syntheticMinute(old, d.w.End[0].Epoch)
+		input := syntheticMinute(old, d.w.End[0].Epoch, currentSystem(g))
 		other, err := old.Apply(input)
 		if err != nil {
 			return nil, fmt.Errorf("invent a minute: %w", err)
@@ -131,7 +131,7 @@ func (l *answerForger) proveSecondSample(ctx context.Context, d *draft, w zk.Epo
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		defer cancel()
 		digest := record.Hash(sha256.Sum256(proof))
-		rec := &record.Sample{Epoch: uint64(other.Epoch), Previous: uint64(other.Epoch) - 1, ProofSystem: record.ProofRhythm, Patients: []record.Commitment{
+		rec := &record.Sample{Epoch: uint64(other.Epoch), Previous: uint64(other.Epoch) - 1, ProofSystem: currentSystem(l.g), Patients: []record.Commitment{
 			{Patient: st.Pseudonym, Commitment: st.ComNew[:], Proof: digest, ProofSize: uint64(len(proof))}}}
 		leaf, err := record.Seal(st.Origin, l.g.Signer, rec)
 		if err != nil {
@@ -237,11 +237,11 @@ func ReplaysAnswer(g *gateway.Gateway) {
 			made, sum = p, pair{d.st.C0, d.st.C1}
 			return p, err
 		}
-		zero, err := d.cipher.EncryptProvable(make([]uint16, len(d.w.M)))
+		_, zero, err := d.encrypt(make([]uint16, len(d.w.M)))
 		if err != nil {
 			return nil, err
 		}
-		d.publish(encodeSum(d.made.Bytes, []pair{sum, pairOf(zero.Ciphertext)}))
+		d.publish(encode(d.made.Bytes[:headerSize], plus(sum.c0, zero.c0), plus(sum.c1, zero.c1)))
 		logAttempt(g.Config.Log, "the earlier answer plus an encryption of zero, with the earlier proof", nil)
 		return made, nil
 	})
