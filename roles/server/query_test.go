@@ -104,7 +104,7 @@ func (r *room) ask(t testing.TB) *query {
 		a := &answer{gateway: gateway, record: r.ledger.AnswerRecord(q.id, gateway)}
 		ct := fsmtest.Encrypted(t, r.servers[0].HE, r.key, 1, uint16(i))
 		if a.blobs = [][]byte{fsmtest.Encode(r.ledger.Query(q.id), ct)}; r.ledger.State.Proofs() {
-			a.blobs = append(a.blobs, answerProof(q.id, gateway, r.key.ID(), ct.Digest()))
+			a.blobs = append(a.blobs, answerProof(q.id, gateway, r.key.ID(), he.DigestOf(a.blobs[0])))
 		}
 		a.name()
 		q.answers = append(q.answers, a)

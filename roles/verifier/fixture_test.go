@@ -156,7 +156,7 @@ func (b *verifierUnderTest) put(t testing.TB, data []byte) record.Hash {
 // ciphertext encrypts one coefficient.
 func (b *verifierUnderTest) ciphertext(t testing.TB, m uint16) []byte {
 	ct := fsmtest.Encrypted(t, b.HE, b.key.Public, m)
-	if b.Cluster.Proofs.On() {
+	if b.Cluster.Proofs.On() && b.Cluster.Proofs.System != record.ProofAllIntervals {
 		return ct.Bytes()
 	}
 	return ct.Truncated(fsm.K)

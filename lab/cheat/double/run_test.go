@@ -97,7 +97,7 @@ func TestCheatsOnlyInDemonstrations(t *testing.T) {
 func TestInventedMinuteCounts(t *testing.T) {
 	old := zk.State{}
 	for _, epoch := range []uint32{1, 5_900_000, 5_900_001, 5_900_100} {
-		next, err := old.Apply(syntheticMinute(old, epoch))
+		next, err := old.Apply(syntheticMinute(old, epoch, zk.System))
 		if err != nil {
 			t.Fatalf("epoch %d: %v", epoch, err)
 		}
@@ -110,7 +110,7 @@ func TestInventedMinuteCounts(t *testing.T) {
 
 // TestShortBeatIsRefusedByTheCircuitsRules also checks that the double counts the short interval.
 func TestShortBeatIsRefusedByTheCircuitsRules(t *testing.T) {
-	in := syntheticMinute(zk.State{}, 7)
+	in := syntheticMinute(zk.State{}, 7, zk.System)
 	state, err := zk.State{}.Apply(in)
 	must.OK(t, err)
 	lied := withShortBeat(state)
