@@ -74,7 +74,7 @@ var wardFaults = []Fault{
 	{"notes of version 2 list other pauses than they commit to", "ecg/strip",
 		"if o.pausesDigest() != committed {", "if o.pausesDigest() != committed && false {", "ecg/strip", "TestVersion2ThatIsRefused"},
 	{"a trend of protocol version 5 must have the size of version 6", "chain/validate",
-		"if !v.Query.Has(fsm.NotesV2) {", "if !v.Query.Has(fsm.TallyRecords) {", "chain/validate", "TestTheSizeOfACourseFollowsTheProtocol"},
+		"return course.NotesV1", "return course.NotesV2", "chain/validate", "TestTheSizeOfACourseFollowsTheProtocol"},
 
 	// The dashboard.
 	{"Today queries only the first rule of the policy", "commands/dashboard",
