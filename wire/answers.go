@@ -19,7 +19,7 @@ const (
 	MaxHanded = 10_000 // ids in one Handed response
 	MaxFetch  = 64     // items in one GetHanded request
 
-	MaxItemBlob  = 1 << 20 // bytes; a ciphertext has 108,592, a 7-day trend with ECG 961,296
+	MaxItemBlob  = 1 << 20 // bytes; a ciphertext has 108,592, a 7-day trend with ECG 995,568
 	maxItemBlobs = 100     // of one item
 )
 

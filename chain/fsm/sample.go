@@ -131,7 +131,7 @@ func (s *State) checkCommitments(signer string, p *record.Sample, now uint64) er
 	end := (p.Epoch + 1) * epochMS
 	hasFlags := len(p.Beatless) > 0 || p.Idle
 	switch {
-	case p.ProofSystem != s.ProofSystem():
+	case p.ProofSystem != s.ProofSystem() && !s.precedesThirdSystem(p):
 		return refuse(Unsupported, "SAMPLE by %s: proof system %.32q, this cluster has %q", signer, p.ProofSystem, s.ProofSystem())
 	case hasFlags && !s.Has(BeatlessEpochs):
 		return refuse(Unsupported, "SAMPLE by %s: the flags beatless and idle need protocol version %d", signer, BeatlessEpochs.Since())
@@ -150,6 +150,15 @@ func (s *State) checkCommitments(signer string, p *record.Sample, now uint64) er
 		}
 	}
 	return nil
+}
+
+// precedesThirdSystem reports whether a SAMPLE names an older proof system, for an epoch that had begun
+// when /3 replaced it. Verifiers may have found its proofs valid before the change, and a signed epoch
+// cannot be committed again.
+func (s *State) precedesThirdSystem(p *record.Sample) bool {
+	isOlder := p.ProofSystem == record.ProofGroth16 || p.ProofSystem == record.ProofRhythm
+	isEarlier := p.Epoch*record.WindowGrain < s.AllFrom()
+	return s.ProofSystem() == record.ProofAllIntervals && isOlder && isEarlier
 }
 
 // withProofBases returns a SAMPLE with the commitment from which each patient's proof must start.

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/chain/validate"
 	"statnet/ecg/strip"
 	"statnet/stat"
 )
@@ -98,7 +99,7 @@ func (c *checker) decryptCourses(each func(stat.PatientCourse) error) error {
 // courseKey returns the one-time key of a query if it is among the blobs, and otherwise nil.
 func (r *Receipt) courseKey(q *fsm.Query) (*course.Key, error) {
 	for _, b := range r.Blobs {
-		if b.content().Size() >= int64(course.Size(0, false)) { // a key is shorter than any sealed course
+		if b.content().Size() >= int64(validate.CourseFormat(q).Size(0, false)) { // a key is shorter than any sealed course
 			continue
 		}
 		data, err := b.load()
@@ -161,7 +162,7 @@ func decryptCourse(q *fsm.Query, key *course.Key, blobs []Blob, part sealedPart,
 	}
 	plain, err := key.Open(sealed, course.Context{Query: q.ID, Gateway: part.gateway, Patient: part.Patients[0]})
 	if err == nil {
-		c, err = course.Decode(plain)
+		c, err = validate.CourseFormat(q).Decode(plain)
 	}
 	if err != nil {
 		return c, fmt.Errorf("%s: %w", gateway, err)

@@ -10,6 +10,7 @@ import (
 	"statnet/chain/course"
 	"statnet/chain/receipt"
 	"statnet/chain/record"
+	"statnet/chain/validate"
 	"statnet/ecg/event"
 	"statnet/ecg/strip"
 	"statnet/stat"
@@ -60,7 +61,7 @@ func (m *movedCourse) seal(gateway string, from, to uint32) {
 		c.Points = append(c.Points, course.Point{State: course.StateOf(m.first+k, sum), Notes: strip.Opening{R: [16]byte{1}, Notes: strip.Notes{Events: summary}}})
 	}
 	a := m.AnswerRecord(m.id, gateway)
-	plain, err := c.Encode(12, false)
+	plain, err := validate.CourseFormat(m.Query(m.id)).Encode(c, 12, false)
 	must.OK(m.T, err)
 	sealed, err := course.Seal(m.key.Public(), plain, course.Context{Query: m.id, Gateway: gateway, Patient: a.Parts[0].Patients[0]})
 	must.OK(m.T, err)

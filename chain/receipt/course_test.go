@@ -13,6 +13,7 @@ import (
 	"statnet/chain/course"
 	"statnet/chain/receipt"
 	"statnet/chain/record"
+	"statnet/chain/validate"
 	"statnet/ecg/event"
 	"statnet/ecg/strip"
 	"statnet/stat"
@@ -36,7 +37,7 @@ func courseOf(t *testing.T, sums stat.Totals, edits ...func(*strip.Opening)) (*f
 		edit(&notes)
 	}
 	one := course.Course{Points: []course.Point{{}, {State: course.StateOf(uint32(r.From/record.WindowGrain), sums), Notes: notes}}}
-	plain, err := one.Encode(int((r.To-r.From)/record.WindowGrain), false)
+	plain, err := validate.CourseFormat(l.Query(id)).Encode(one, int((r.To-r.From)/record.WindowGrain), false)
 	must.OK(t, err)
 	sealed, err := course.Seal(key.Public(), plain, course.Context{Query: id, Gateway: gateway1, Patient: r.Pseudonyms[0]})
 	must.OK(t, err)

@@ -88,13 +88,13 @@ func queryFile(t *testing.T, path string) (stat.PatientCourse, time.Duration) {
 func transmit(t *testing.T, c course.Course, epochs int) course.Course {
 	key, err := course.NewKey()
 	must.OK(t, err)
-	plain, err := c.Encode(epochs, false)
+	plain, err := course.NotesV3.Encode(c, epochs, false)
 	must.OK(t, err)
 	sealed, err := course.Seal(key.Public(), plain, course.Context{})
 	must.OK(t, err)
 	plain, err = key.Open(sealed, course.Context{})
 	must.OK(t, err)
-	c, err = course.Decode(plain)
+	c, err = course.NotesV3.Decode(plain)
 	must.OK(t, err)
 	return c
 }

@@ -12,6 +12,7 @@ import (
 	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/chain/validate"
 	"statnet/crypto/he"
 	"statnet/internal/cli"
 	"statnet/roles/querier"
@@ -107,7 +108,7 @@ func describePlan(q *querier.Querier, f *querier.Forecast) (Plan, error) {
 	}
 	out.describeAllIntervals(d)
 	if d.Spec.Statistic == stat.Course {
-		out.describeCourse(d, isDivided)
+		out.describeCourse(d, courseFormat(q), isDivided)
 	}
 	if d.Spec.Statistic == stat.Series {
 		hours, err := stat.Hours(from, to)
@@ -160,9 +161,16 @@ func (out *Plan) describeAllIntervals(d querier.Draft) {
 	}
 }
 
+// courseFormat returns the format of a trend that is registered next. A ledger that is empty or not
+// served yet counts as one of the oldest served version.
+func courseFormat(q *querier.Querier) (format course.Format) {
+	q.Ledger.View(func(s *fsm.State) { format = max(validate.CourseFormat(s), course.NotesV3) })
+	return format
+}
+
 // describeCourse adapts the plan to a course, which is sealed to the querier instead of aggregated.
-func (out *Plan) describeCourse(d querier.Draft, isDivided bool) {
-	out.Ciphertext, out.Proof, out.Named, out.Others = course.SealedSize(d.Record), 0, d.Named, d.OtherPatients
+func (out *Plan) describeCourse(d querier.Draft, format course.Format, isDivided bool) {
+	out.Ciphertext, out.Proof, out.Named, out.Others = format.SealedSize(d.Record), 0, d.Named, d.OtherPatients
 	released := "every five minutes of these patients, and their sums since the stay began"
 	if d.Spec.ECG {
 		released += "; also 30-second strips of their ECG"

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/chain/course"
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
@@ -129,7 +130,7 @@ func TestDryRunWhileAGatewayCatchesUp(t *testing.T) {
 func TestDryRunStatesThatECGIsReleased(t *testing.T) {
 	for _, ecg := range []bool{false, true} {
 		var plan Plan
-		plan.describeCourse(querier.Draft{Record: &record.Query{}, Spec: stat.Spec{Statistic: stat.Course, ECG: ecg}}, true)
+		plan.describeCourse(querier.Draft{Record: &record.Query{}, Spec: stat.Spec{Statistic: stat.Course, ECG: ecg}}, course.NotesV3, true)
 		must.Contains(t, plan.Learns[1].What, "nothing that they could decrypt")
 		if you := plan.Learns[len(plan.Learns)-1]; you.Party != "you" || strings.Contains(you.What, "ECG") != ecg {
 			t.Errorf("with ECG %t: got %+v", ecg, you)

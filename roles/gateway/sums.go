@@ -194,9 +194,7 @@ func (g *Gateway) committedSums(m member, b fsm.Bound) (t stat.Totals, err error
 	if err != nil {
 		return t, err
 	}
-	after, before := course.Totals(end), course.Totals(start)
-	after.All, before.All = stat.Moments(end.All), stat.Moments(start.All)
-	return after.Sub(before)
+	return course.Totals(end).Sub(course.Totals(start))
 }
 
 // boundStates returns the two states of a patient that an answer proof opens.

@@ -67,10 +67,8 @@ func uncountedGateways(query *fsm.Query) (ids []string) {
 	if !asksForAll || query.Released() { // it has failed for another reason
 		return nil
 	}
-	for _, path := range query.Asked {
-		if a := query.Answers[path]; a != nil && a.Record.Outcome == record.DeclinedNotCounted {
-			ids = append(ids, trimRole(path))
-		}
+	for _, path := range query.NotCounted() {
+		ids = append(ids, trimRole(path))
 	}
 	return ids
 }

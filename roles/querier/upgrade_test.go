@@ -27,7 +27,7 @@ func olderAre(ids ...string) func(context.Context) []string {
 // name the nodes to update.
 func TestNoQueryUnderOlderProtocol(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, q := fakeClusterOf(t, fsmtest.Keyed(t, fsmtest.Options{Protocol: fsm.Version - 1}))
+		w, q := fakeClusterOf(t, fsmtest.Keyed(t, fsmtest.Options{Protocol: fsm.OldestServed - 1}))
 		q.OlderBuilds = olderAre("v4", "gw-2")
 		_, err := q.Run(t.Context(), lastHour(q))
 		checkError(t, err, cli.Unavailable, chain.Updating, node.DescribeTooOld([]string{"v4", "gw-2"}), "names the machines to update")

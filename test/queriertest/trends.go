@@ -8,6 +8,7 @@ import (
 
 	"statnet/chain/course"
 	"statnet/chain/record"
+	"statnet/chain/validate"
 	"statnet/crypto/zk"
 	"statnet/stat"
 	"statnet/test/fsmtest"
@@ -105,7 +106,7 @@ func (m *Trends) answer(t *testing.T, id record.Hash) {
 			for _, s := range in {
 				c.Points = append(c.Points, course.Point{State: s})
 			}
-			plain, err := c.Encode(int((rec.To-rec.From)/record.WindowGrain), false)
+			plain, err := validate.CourseFormat(query).Encode(c, int((rec.To-rec.From)/record.WindowGrain), false)
 			must.OK(t, err)
 			sealed, err := course.Seal(m.Blobs[rec.QuerierKey], plain, course.Context{Query: id, Gateway: g, Patient: who})
 			must.OK(t, err)
