@@ -18,7 +18,8 @@ import (
 // each segment; otherwise one contribution covers all her segments.
 type contribution struct {
 	member
-	fsm.Bound // the span and, with proofs, the commitments that are opened
+	fsm.Bound             // the span and, with proofs, the commitments that are opened
+	summed    record.Span // the part of the span that window covers: without proofs, its closed epochs
 	window    stat.Totals
 	cells     []stat.Totals  // one per cell of a profile
 	recorded  []record.Span  // the time with heartbeats, if the answer declares it
@@ -164,6 +165,7 @@ func (g *Gateway) readSpan(q *fsm.Query, s stay, b fsm.Bound) (x contribution, e
 			sums = g.recordedSums
 		}
 	}
+	x.summed = b.Span
 	var cells []fsm.Bound
 	g.Ledger.View(func(state *fsm.State) { cells = state.CellBounds(q, b) })
 	x.cells = make([]stat.Totals, len(cells))

@@ -13,8 +13,8 @@ func (g *Gateway) addAllIntervals(p *plan, x *contribution) (err error) {
 	switch {
 	case p.query.Proven(): // older keys have committed only the accepted intervals
 		isComplete = x.window.All.N >= x.window.N
-	case !x.Span.Empty():
-		x.window.All, isComplete, err = g.Store.AllIntervals(x.id, epochAt(x.Span.From), epochAt(x.Span.To))
+	case !x.summed.Empty():
+		x.window.All, isComplete, err = g.Store.AllIntervals(x.id, epochAt(x.summed.From), epochAt(x.summed.To))
 	}
 	if err != nil && !store.IsUnreadable(err) {
 		return err

@@ -76,6 +76,15 @@ func TestAnAnswerHasAllIntervals(t *testing.T) {
 	must.Equal(t, sums.All.N, want)
 }
 
+func TestAllIntervalsEndWithTheLastClosedEpoch(t *testing.T) {
+	w := worldOfAll(t, 0)
+	q := &fsm.Query{Record: &record.Query{}}
+	x, err := w.readSpan(q, stay{member: member{id: patient}}, fsm.Bound{Span: spanOf(store.Run{From: firstEpoch, To: firstEpoch + 100})})
+	must.OK(t, err)
+	must.OK(t, w.addAllIntervals(&plan{query: q}, &x))
+	must.Equal(t, x.window.All.N > 0 && x.window.All.N >= x.window.N, true)
+}
+
 func TestAPureBigeminyIsInAnIndividualAnswerOfAllIntervals(t *testing.T) {
 	x := &contribution{window: stat.Totals{REJ: 9, All: stat.Moments{N: 9}}}
 	for name, tt := range map[string]struct {
