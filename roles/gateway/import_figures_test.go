@@ -33,25 +33,45 @@ const studyEpoch = firstEpoch - 24
 // seeds answer from commitments. Beats must be equal, and so must the other figures, except where
 // the methods of [fileFigures] name a difference and its reason.
 func TestAClusterComputesWhatTheFilesSay(t *testing.T) {
-	kinds := map[string]func(*testing.T, *rand.Rand) drawnFile{}
+	forEachStudy(t, kindsOfFiles(), func(t *testing.T, w *gatewayUnderTest, files [3]drawnFile) {
+		var want fileFigures
+		want.add(t, files[0])
+		want.add(t, files[1])
+		want.checkTrend(t, w.queryTrend(t))
+		want.add(t, files[2])
+		want.checkSummary(t, w.queryStudy(t, stat.Spec{Statistic: stat.Summary, Signal: stat.RR}))
+	})
+}
+
+// fileKinds maps a name to the function that draws such a file.
+type fileKinds map[string]func(*testing.T, *rand.Rand) drawnFile
+
+func kindsOfFiles() fileKinds {
+	kinds := fileKinds{}
 	for name := range listLayouts {
 		kinds[name] = func(t *testing.T, r *rand.Rand) drawnFile { return drawList(t, r, name) }
 	}
 	for name, hole := range ecgHoles {
 		kinds[name] = func(t *testing.T, r *rand.Rand) drawnFile { return drawECG(t, r, hole) }
 	}
+	return kinds
+}
+
+// forEachStudy calls compare for each kind and seed, with a gateway that has imported three such files.
+func forEachStudy(t *testing.T, kinds fileKinds, compare func(*testing.T, *gatewayUnderTest, [3]drawnFile)) {
 	for name, draw := range kinds {
 		for seed := range level.Seeds(4) {
 			t.Run(fmt.Sprint(name, "/", seed), func(t *testing.T) {
 				r := rand.New(rand.NewPCG(seed, uint64(crc32.ChecksumIEEE([]byte(name)))))
-				compareStudy(t, r, seed%2 == 1, [3]drawnFile{draw(t, r), draw(t, r), draw(t, r)})
+				files := [3]drawnFile{draw(t, r), draw(t, r), draw(t, r)}
+				compare(t, importStudy(t, r, seed%2 == 1, files), files)
 			})
 		}
 	}
 }
 
-func compareStudy(t *testing.T, r *rand.Rand, proofs bool, files [3]drawnFile) {
-	l := fsmtest.New(t, fsmtest.Options{Proofs: proofs, Patients: 2, Statistics: "summary, course"})
+func importStudy(t *testing.T, r *rand.Rand, proofs bool, files [3]drawnFile) *gatewayUnderTest {
+	l := fsmtest.New(t, fsmtest.Options{Proofs: proofs, Patients: 2, Statistics: "summary, course, variance, rmssd"})
 	l.Keygen()
 	w := worldOf(t, l)
 	soonAfter := func(d time.Duration) time.Time {
@@ -63,13 +83,7 @@ func compareStudy(t *testing.T, r *rand.Rand, proofs bool, files [3]drawnFile) {
 	if w.open(t); proofs {
 		w.acceptAll(t)
 	}
-
-	var want fileFigures
-	want.add(t, files[0])
-	want.add(t, files[1])
-	want.checkTrend(t, w.queryTrend(t))
-	want.add(t, files[2])
-	want.checkSummary(t, w.querySummary(t))
+	return w
 }
 
 type trustedClock struct{}
@@ -107,10 +121,9 @@ func (w *gatewayUnderTest) queryTrend(t *testing.T) stat.PatientCourse {
 	return course.Describe(patient, "gw-1", endOf(studyEpoch-1), endOf(firstEpoch), w.opened(t, key, w.answered(t)))
 }
 
-// querySummary computes a summary from the sums that the gateway would encrypt.
-func (w *gatewayUnderTest) querySummary(t *testing.T) stat.Result {
-	spec := stat.Spec{Statistic: stat.Summary, Signal: stat.RR}
-	w.ask(studyEpoch, func(q *record.Query) { q.Statistic, q.Params = string(spec.Statistic), spec.Params() })
+// queryStudy computes a result from the sums that the gateway would encrypt.
+func (w *gatewayUnderTest) queryStudy(t *testing.T, spec stat.Spec, change ...func(*record.Query)) stat.Result {
+	w.ask(studyEpoch, append(change, func(q *record.Query) { q.Statistic, q.Params = string(spec.Statistic), spec.Params() })...)
 	p, err := w.planAnswer(w.ledger.l.Query(w.id))
 	must.OK(t, err)
 	patients, _, err := w.collectSums(t.Context(), p)

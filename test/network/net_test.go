@@ -53,11 +53,16 @@ type Options struct {
 	// ECG maps a patient to a text file with 125 samples per second, which replaces the patient's list
 	// of heartbeats.
 	ECG map[string][]byte
+	// Records maps a patient to a WFDB record, which replaces that list too. It begins [recordLead]
+	// before the window ends.
+	Records map[string]string
 }
 
 const (
 	// history is how long every patient's list of heartbeats is.
 	history = 20 * time.Minute
+	// recordLead has room for a record of the MIT-BIH Arrhythmia Database.
+	recordLead = 35 * time.Minute
 	// patience of a command whose node is not enrolled yet.
 	patience = 10 * time.Second
 	// startTimeout only ends a test that would hang.
@@ -106,7 +111,8 @@ func (n *Net) startTimeout() time.Duration {
 	if n.opt.Proofs.File == "" {
 		return startTimeout
 	}
-	return startTimeout + time.Duration(n.opt.Patients)*(history/(epochSeconds*time.Second))*proofTime
+	recorded := time.Duration(n.opt.Patients)*history + time.Duration(len(n.opt.Records))*(recordLead-history)
+	return startTimeout + recorded/(epochSeconds*time.Second)*proofTime
 }
 
 // write makes the files of all nodes, with heartbeats until end.
@@ -118,6 +124,9 @@ func write(t testing.TB, opt Options, end time.Time) *Net {
 		Gateways: opt.Gateways, Servers: opt.Servers, Verifiers: opt.Verifiers, Patients: opt.Patients,
 		Addresses: wardtest.Addresses(t, opt.Servers, opt.Verifiers), Queriers: opt.Queriers, Policy: opt.Policy, LogLevel: "debug", Proofs: opt.Proofs,
 		Sources: func(_ int, patient string) []config.Source {
+			if record, ok := opt.Records[patient]; ok {
+				return []config.Source{{Kind: config.SourceWFDB, File: record, Start: end.Add(-recordLead)}}
+			}
 			if samples, ok := opt.ECG[patient]; ok {
 				file := testkit.Write(t, n.File(fmt.Sprintf("ecg-%d.csv", slices.Index(slices.Sorted(maps.Keys(opt.ECG)), patient))), samples)
 				return []config.Source{{Kind: config.SourceRR, File: file, RateHz: 125, Unit: "uV", Start: end.Add(-history)}}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/chain/record"
 	"statnet/config"
 	"statnet/roles/node"
 	"statnet/test/must"
@@ -46,5 +47,26 @@ func TestAWaitingUpgradeIsHealthy(t *testing.T) {
 	responses["server/s2"] = response{err: errors.New("connection refused")}
 	if remedy := summarise(c, responses).firstRemedy(); strings.Contains(remedy, "install") {
 		t.Errorf("remedy of a stopped server that can serve the ledger = %q, want its start", remedy)
+	}
+}
+
+func TestTheStatusNamesTheCeremonyOnceTheLedgerAllowsNewKeys(t *testing.T) {
+	const oldKeys = "the proof keys do not support the figures of all intervals: replace them with statnet ceremony run NEW"
+	c := &config.Cluster{Verifiers: []config.Verifier{{ID: "v1"}}}
+	for name, tt := range map[string]struct {
+		protocol, system string
+		want             bool
+	}{
+		"old keys":           {"8", record.ProofRhythm, true},
+		"new keys":           {"8", record.ProofAllIntervals, false},
+		"no proofs":          {"8", "", false},
+		"before the upgrade": {"7", record.ProofRhythm, false},
+	} {
+		detail := map[string]string{wire.ProtocolActive: tt.protocol, wire.ProtocolKnown: tt.protocol, "proof_system": tt.system}
+		got := summarise(c, map[string]response{"verifier/v1": says(9, detail)})
+		must.OK(t, got.Err())
+		if notes := strings.Join(got.notes(), "\n"); strings.Contains(notes, oldKeys) != tt.want {
+			t.Errorf("%s: notes = %q, want the note about old keys: %t", name, notes, tt.want)
+		}
 	}
 }
