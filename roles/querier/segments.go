@@ -31,7 +31,10 @@ func computeStatistic(spec stat.Spec, sums stat.Sums, query *fsm.Query) (result 
 	if segmented || spec.Undivided {
 		result.ExplainUndivided(whyUndivided(query))
 	}
-	if sums.Patients == 0 { // every beat was rejected
+	// The sums count only patients with accepted beats. All intervals and the recorded time also
+	// include a patient in pure bigeminy.
+	isAllRejected := sums.Patients == 0
+	if isAllRejected || result.AllIntervals != nil {
 		result.Patients.Count = patients
 	}
 	return result, err
