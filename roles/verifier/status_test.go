@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"statnet/chain/consensus"
-	"statnet/chain/record"
 	"statnet/chain/samples"
 	"statnet/config"
+	"statnet/crypto/zk"
 	"statnet/test/must"
 	"statnet/wire"
 )
@@ -38,7 +38,7 @@ func TestStatus(t *testing.T) {
 			t.Errorf("status = %+v, %v, want %q", st, err, tt.health)
 		}
 		for key, want := range map[string]string{
-			"leader": tt.status.Leader, wire.ProtocolWait: tt.status.UpgradeWait, "proof_system": record.ProofRhythm, "open_queries": "1", "samples_undecided": "1", "key_epoch": "1",
+			"leader": tt.status.Leader, wire.ProtocolWait: tt.status.UpgradeWait, "proof_system": zk.System, "open_queries": "1", "samples_undecided": "1", "key_epoch": "1",
 			"committed gw-1": time.Unix(int64(epoch)*300, 0).UTC().Format(time.RFC3339), "committed gw-2": "never", "committed gw-3": "never",
 			"member verifier/v1": "127.0.0.1:7101", "member server/s1": "127.0.0.1:7001", "member gateway/gw-2": "s2",
 			"ledger_time": time.UnixMilli(b.l.State.LedgerTime()).UTC().Format(time.RFC3339),

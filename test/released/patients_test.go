@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -97,8 +98,20 @@ func TestExportsStayTheSame(t *testing.T) {
 		must.OK(t, commands.Run(t.Context(), args, io.Discard, io.Discard))
 		want := readTree(t, filepath.Join(dir, e.gateway, e.patient))
 		delete(want, "gateways.csv")
+		if fsm.AllIntervals.IsKnown() {
+			want["sums.csv"] = withUncountedColumns(want["sums.csv"])
+		}
 		must.Equal(t, readTree(t, again), want)
 	}
+}
+
+// withUncountedColumns appends the columns of all intervals to a released sums.csv. Their cells are
+// empty, because the release has not counted them.
+func withUncountedColumns(sums string) string {
+	const added = ",all intervals,sum of all intervals (ms),sum of squares of all intervals (ms²),pairs of all intervals," +
+		"sum of squared differences of all intervals (ms²)"
+	head, rows, _ := strings.Cut(sums, "\n")
+	return head + added + "\n" + strings.ReplaceAll(rows, "\n", ",,,,,\n")
 }
 
 // readTree returns the content of every file below dir, by its relative path.
