@@ -82,19 +82,6 @@ func (p patient) allSumsAt(k int64) (a allSums) {
 	return a
 }
 
-// AllIntervals returns the patient's sums of all intervals over the closed epochs [from, to).
-// isComplete is false, and they are zero, if a recorded epoch lacks them.
-func (s *Store) AllIntervals(id string, from, to int64) (m stat.Moments, isComplete bool, err error) {
-	err = s.viewPatient(id, func(p patient) error {
-		sum, err := p.recordedWindow(from, to)
-		if err == nil {
-			m, isComplete = sum.All, !sum.lacksAll
-		}
-		return err
-	})
-	return m, isComplete, wrap(err, "read the sums of all intervals in [%d, %d)", from, to)
-}
-
 // allRowsIn returns the rows of the bucket all for a dump of some epochs. They begin with the row
 // before, which an earlier dump may lack and which a window from the first epoch needs.
 func (p patient) allRowsIn(r Run) []row {

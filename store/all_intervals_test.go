@@ -62,10 +62,12 @@ func wantAll(t *testing.T, s *file, from, to int64, times int) {
 	for range times {
 		want.Add(stat.Totals{All: bigeminy})
 	}
-	got, isComplete, err := s.AllIntervals(patient, from, to)
-	must.OK(t, err)
-	must.Equal(t, isComplete, times != lacking)
-	must.Equal(t, got, want.All)
+	for _, read := range []func(string, int64, int64) (store.Difference, error){s.Sums, s.RecordedSums} {
+		got, err := read(patient, from, to)
+		must.OK(t, err)
+		must.Equal(t, got.LacksAll, times == lacking)
+		must.Equal(t, got.All, want.All)
+	}
 }
 
 func TestWhatAllIntervalsInclude(t *testing.T) {
@@ -174,10 +176,10 @@ func FuzzEveryClosedEpochIsProvable(f *testing.F) {
 		s := open(t)
 		add(t, s, store.PatientBatch{Beats: beats})
 		closeTo(t, s, at/epochUs+1)
-		stored, isComplete, err := s.AllIntervals(patient, epoch0, at/epochUs+1)
+		stored, err := s.RecordedSums(patient, epoch0, at/epochUs+1)
 		must.OK(t, err)
-		must.Equal(t, isComplete, true)
-		must.Equal(t, prove(t, s).All, zk.Moments(stored))
+		must.Equal(t, stored.LacksAll, false)
+		must.Equal(t, prove(t, s).All, zk.Moments(stored.All))
 	})
 }
 
@@ -199,7 +201,12 @@ func TestEpochsOfAnOlderBuildLackAllIntervals(t *testing.T) {
 
 	wantAll(t, s, epoch0-9, epoch0, 0)
 	wantAll(t, s, epoch0, epoch0+2, lacking)
-	wantAll(t, s, epoch0+1, epoch0+4, 2)
+	recorded, err := s.RecordedSums(patient, epoch0+1, epoch0+4)
+	must.OK(t, err)
+	must.Equal(t, recorded.All.N, 2*bigeminy.N)
+	withNoise, err := s.Sums(patient, epoch0+1, epoch0+4) // its rejected beats could be a bigeminy
+	must.OK(t, err)
+	must.Equal(t, withNoise.LacksAll, true)
 	wantAll(t, s, epoch0+1, epoch0+5, lacking)
 	wantAll(t, s, epoch0+1, epoch0+6, lacking)
 	wantAll(t, s, epoch0+5, epoch0+6, 1)

@@ -19,25 +19,25 @@ type sums struct {
 	all    allSums // in place of totals.All, which stays zero
 }
 
-// difference holds the totals between two rows of sums.
-type difference struct {
+// Difference holds the totals between two rows of sums.
+type Difference struct {
 	stat.Totals
-	lacksAll bool // some beats are not in the sums of all intervals, and All is zero
+	LacksAll bool // some beats are not in the sums of all intervals, and All is zero
 }
 
-func (d *difference) add(later difference) {
+func (d *Difference) add(later Difference) {
 	d.Add(later.Totals)
-	if d.lacksAll = d.lacksAll || later.lacksAll; d.lacksAll {
+	if d.LacksAll = d.LacksAll || later.LacksAll; d.LacksAll {
 		d.All = stat.Moments{}
 	}
 }
 
 // minus returns the totals added since an earlier row.
-func (s sums) minus(before sums) (difference, error) {
+func (s sums) minus(before sums) (Difference, error) {
 	t, err := s.totals.Sub(before.totals)
 	all, isComplete := s.all.since(before.all, t)
 	t.All = all
-	return difference{t, !isComplete}, wrap(err, "%w", ErrDamaged)
+	return Difference{t, !isComplete}, wrap(err, "%w", ErrDamaged)
 }
 
 // CloseEpochs closes the patient's epochs below upTo. It computes their prefix sums from the

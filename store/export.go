@@ -86,7 +86,7 @@ func (s *Store) EachSum(id string, f func(Sum) error) error {
 			sum.From = max(next, k/hourEpochs*hourEpochs)
 		}
 		added, err := now.minus(before)
-		sum.Added, sum.HasAll = added.Totals, !added.lacksAll
+		sum.Added, sum.HasAll = added.Totals, !added.LacksAll
 		before, next = now, k+1
 		return sum, err
 	})

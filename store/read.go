@@ -12,37 +12,42 @@ import (
 
 // Window returns the patient's totals over the epochs [from, to) in two look-ups, regardless of
 // the number of beats. Time before enrolment counts as empty. Totals.All is zero unless it
-// covers every beat of the window; see [Store.AllIntervals].
+// covers every beat of the window; see [Store.Sums].
 //
 // It returns [ErrPatient] for an unknown patient, and [ErrNotClosed] if the window ends after
 // [Store.ClosedThrough], since its last epochs could still change.
 func (s *Store) Window(id string, from, to int64) (t stat.Totals, err error) {
-	err = s.viewPatient(id, func(p patient) error {
-		d, err := p.window(from, to)
-		t = d.Totals
-		return err
-	})
-	return t, wrap(err, "window [%d, %d)", from, to)
+	d, err := s.Sums(id, from, to)
+	return d.Totals, err
 }
 
-func (p patient) window(from, to int64) (difference, error) {
+// Sums is [Store.Window], and also reports whether the sums of all intervals cover the window.
+func (s *Store) Sums(id string, from, to int64) (d Difference, err error) {
+	err = s.viewPatient(id, func(p patient) error {
+		d, err = p.window(from, to)
+		return err
+	})
+	return d, wrap(err, "window [%d, %d)", from, to)
+}
+
+func (p patient) window(from, to int64) (Difference, error) {
 	if from < 0 || from >= to || to > maxEpoch {
-		return difference{}, fmt.Errorf("epochs must satisfy 0 <= from < to <= %d", maxEpoch)
+		return Difference{}, fmt.Errorf("epochs must satisfy 0 <= from < to <= %d", maxEpoch)
 	}
 	closed, err := p.epochValue(kindClosed)
 	if err != nil {
-		return difference{}, err
+		return Difference{}, err
 	}
 	if to > closed {
-		return difference{}, fmt.Errorf("epochs below %d are closed: %w", closed, ErrNotClosed)
+		return Difference{}, fmt.Errorf("epochs below %d are closed: %w", closed, ErrNotClosed)
 	}
 	start, err := p.sumsBefore(from)
 	if err != nil {
-		return difference{}, err
+		return Difference{}, err
 	}
 	end, err := p.sumsBefore(to)
 	if err != nil {
-		return difference{}, err
+		return Difference{}, err
 	}
 	return end.minus(start)
 }

@@ -27,15 +27,20 @@ func (s *Store) Recorded(id string, from, to int64) (runs []Run, err error) {
 // RecordedWindow is [Store.Window] without the observed seconds and rejected beats of epochs that are
 // not recorded. Of an hour that was thinned out it takes all or nothing.
 func (s *Store) RecordedWindow(id string, from, to int64) (t stat.Totals, err error) {
-	err = s.viewPatient(id, func(p patient) error {
-		d, err := p.recordedWindow(from, to)
-		t = d.Totals
-		return err
-	})
-	return t, wrap(err, "read recorded sums in [%d, %d)", from, to)
+	d, err := s.RecordedSums(id, from, to)
+	return d.Totals, err
 }
 
-func (p patient) recordedWindow(from, to int64) (sum difference, err error) {
+// RecordedSums is [Store.RecordedWindow], and also reports whether the sums of all intervals cover it.
+func (s *Store) RecordedSums(id string, from, to int64) (d Difference, err error) {
+	err = s.viewPatient(id, func(p patient) error {
+		d, err = p.recordedWindow(from, to)
+		return err
+	})
+	return d, wrap(err, "read recorded sums in [%d, %d)", from, to)
+}
+
+func (p patient) recordedWindow(from, to int64) (sum Difference, err error) {
 	runs, err := p.recorded(from, to)
 	if err != nil {
 		return sum, err

@@ -18,9 +18,9 @@ import (
 // each segment; otherwise one contribution covers all her segments.
 type contribution struct {
 	member
-	fsm.Bound             // the span and, with proofs, the commitments that are opened
-	summed    record.Span // the part of the span that window covers: without proofs, its closed epochs
+	fsm.Bound // the span and, with proofs, the commitments that are opened
 	window    stat.Totals
+	lacksAll  bool           // the store has not counted all intervals for some beats of window
 	cells     []stat.Totals  // one per cell of a profile
 	recorded  []record.Span  // the time with heartbeats, if the answer declares it
 	points    []course.Point // of a course
@@ -109,7 +109,7 @@ func (g *Gateway) contributionsOf(p *plan, segments []segment) (in []contributio
 			continue
 		}
 		if p.spec.All {
-			if err := g.addAllIntervals(p, sums); err != nil {
+			if err := sums.checkAllCounted(); err != nil {
 				return nil, nil, err
 			}
 		}
@@ -154,7 +154,10 @@ func (g *Gateway) readSegment(q *fsm.Query, x segment) (reading, error) {
 // readSpan returns a stay's contribution for one span.
 func (g *Gateway) readSpan(q *fsm.Query, s stay, b fsm.Bound) (x contribution, err error) {
 	x = contribution{member: s.member, Bound: b}
-	sums := g.committedSums
+	sums := func(m member, b fsm.Bound) (d store.Difference, err error) {
+		d.Totals, err = g.committedSums(m, b)
+		return d, err
+	}
 	if !q.Proven() {
 		// More epochs may close during the reads below, which must all cover the same epochs.
 		if b.Span, err = g.closedPart(s.member, b.Span); err != nil {
@@ -165,16 +168,19 @@ func (g *Gateway) readSpan(q *fsm.Query, s stay, b fsm.Bound) (x contribution, e
 			sums = g.recordedSums
 		}
 	}
-	x.summed = b.Span
 	var cells []fsm.Bound
 	g.Ledger.View(func(state *fsm.State) { cells = state.CellBounds(q, b) })
 	x.cells = make([]stat.Totals, len(cells))
 	for i, cell := range cells {
-		if x.cells[i], err = sums(s.member, cell); err != nil {
+		d, err := sums(s.member, cell)
+		if err != nil {
 			return x, err
 		}
+		x.cells[i] = d.Totals
 	}
-	switch x.window, err = sums(s.member, b); {
+	whole, err := sums(s.member, b)
+	x.window, x.lacksAll = whole.Totals, whole.LacksAll
+	switch {
 	case err != nil || b.Span.Empty():
 	case q.Course() && q.Proven():
 		x.points, err = g.committedPoints(q, x)
@@ -247,12 +253,12 @@ func (g *Gateway) closedPart(m member, span record.Span) (record.Span, error) {
 }
 
 // closedSums returns a patient's sums over closed epochs.
-func (g *Gateway) closedSums(m member, b fsm.Bound) (t stat.Totals, err error) {
+func (g *Gateway) closedSums(m member, b fsm.Bound) (t store.Difference, err error) {
 	from, to := epochAt(b.Span.From), epochAt(b.Span.To)
 	if from >= to {
 		return t, nil
 	}
-	if t, err = g.Store.Window(m.id, from, to); err != nil {
+	if t, err = g.Store.Sums(m.id, from, to); err != nil {
 		return t, fmt.Errorf("read sums of %d epochs: %w", to-from, err)
 	}
 	return t, nil
@@ -261,9 +267,9 @@ func (g *Gateway) closedSums(m member, b fsm.Bound) (t stat.Totals, err error) {
 // recordedSums returns a patient's sums over the closed epochs that an answer declares.
 // Disclosure control does not see the other epochs, whose observed seconds would distinguish
 // asystole from a lost signal.
-func (g *Gateway) recordedSums(m member, b fsm.Bound) (stat.Totals, error) {
+func (g *Gateway) recordedSums(m member, b fsm.Bound) (store.Difference, error) {
 	if b.Span.Empty() {
-		return stat.Totals{}, nil
+		return store.Difference{}, nil
 	}
-	return g.Store.RecordedWindow(m.id, epochAt(b.Span.From), epochAt(b.Span.To))
+	return g.Store.RecordedSums(m.id, epochAt(b.Span.From), epochAt(b.Span.To))
 }

@@ -1,25 +1,13 @@
 package gateway
 
-import (
-	"statnet/chain/record"
-	"statnet/store"
-)
+import "statnet/chain/record"
 
-// addAllIntervals completes a contribution to a query that selects the sums of all intervals. It
-// declines the query if they do not cover the contribution, so that the querier can repeat it
-// without them. An omission would take that time from the other figures too.
-func (g *Gateway) addAllIntervals(p *plan, x *contribution) (err error) {
-	isComplete := true
-	switch {
-	case p.query.Proven(): // older keys have committed only the accepted intervals
-		isComplete = x.window.All.N >= x.window.N
-	case !x.summed.Empty():
-		x.window.All, isComplete, err = g.Store.AllIntervals(x.id, epochAt(x.summed.From), epochAt(x.summed.To))
-	}
-	if err != nil && !store.IsUnreadable(err) {
-		return err
-	}
-	if !isComplete {
+// checkAllCounted declines a query that selects the sums of all intervals if they do not cover the
+// contribution, so that the querier can repeat it without them. An omission would take that time from
+// the other figures too.
+func (x *contribution) checkAllCounted() error {
+	lacksAccepted := x.window.All.N < x.window.N // older keys have committed only the accepted intervals
+	if x.lacksAll || lacksAccepted {
 		return decline(record.DeclinedNotCounted, "the sums of all intervals lack recordings of patient %s", x.logName())
 	}
 	return nil

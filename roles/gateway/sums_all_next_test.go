@@ -81,7 +81,7 @@ func TestAllIntervalsEndWithTheLastClosedEpoch(t *testing.T) {
 	q := &fsm.Query{Record: &record.Query{}}
 	x, err := w.readSpan(q, stay{member: member{id: patient}}, fsm.Bound{Span: spanOf(store.Run{From: firstEpoch, To: firstEpoch + 100})})
 	must.OK(t, err)
-	must.OK(t, w.addAllIntervals(&plan{query: q}, &x))
+	must.OK(t, x.checkAllCounted())
 	must.Equal(t, x.window.All.N > 0 && x.window.All.N >= x.window.N, true)
 }
 
@@ -114,10 +114,9 @@ func TestProvenSumsOfAllIntervalsAreThoseOfTheCommittedStates(t *testing.T) {
 	must.OK(t, err)
 	must.Equal(t, got.All, stat.Moments{N: 4, S1: 2000})
 
-	p := &plan{query: provenQuery(t)}
-	must.OK(t, w.addAllIntervals(p, &contribution{member: m, window: got}))
+	must.OK(t, (&contribution{member: m, window: got}).checkAllCounted())
 	var d *declined
-	must.Equal(t, errors.As(w.addAllIntervals(p, &contribution{member: m, window: stat.Totals{N: 1}}), &d), true)
+	must.Equal(t, errors.As((&contribution{member: m, window: stat.Totals{N: 1}}).checkAllCounted(), &d), true)
 	must.Equal(t, d.outcome, record.DeclinedNotCounted)
 }
 
@@ -144,10 +143,4 @@ func TestDepositsHaveAllIntervalsOnlyUnderProtocol8(t *testing.T) {
 		older.Discard()
 		must.Is(t, err, want)
 	}
-}
-
-func provenQuery(t *testing.T) *fsm.Query {
-	t.Helper()
-	l := provenLedger(t, 2)
-	return l.Query(l.Ask(l.QueryRecord()))
 }
