@@ -50,6 +50,12 @@ type AllIntervals struct {
 	RMSSD              Decimal `json:"rmssd"`                      // ms
 }
 
+// Bounds are the limits of a count that the sums may not determine.
+type Bounds struct{ Least, Most uint64 }
+
+// PatientsOfValue returns the number of patients that Value, Also and Parts may describe.
+func (r Result) PatientsOfValue() uint64 { return r.Patients.Count - r.OnlyInAll.Least }
+
 // Figures returns the sums with their variance and RMSSD. A figure whose divisor is 0 is absent.
 func (m Moments) Figures() *AllIntervals {
 	var variance *big.Rat

@@ -73,7 +73,7 @@ type computation struct {
 
 // describesEnough reports whether the sums of all intervals are known to describe k patients. The sums
 // count only patients with accepted beats. If there are none, one patient in bigeminy may own all
-// intervals, while the others have a poor signal.
+// intervals. Even honest gateways include patients without accepted beats, if they have pauses.
 func (c computation) describesEnough() bool { return c.k == 1 || c.patients >= c.k }
 
 // unit returns the unit of the value.

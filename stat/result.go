@@ -86,12 +86,15 @@ type Result struct {
 	Resolved     *Resolution   `json:"resolution,omitempty"` // of values read from the histogram
 	Also         []Labelled    `json:"also,omitempty"`       // related but different numbers
 	Beats        Cell          `json:"beats"`                // accepted beats
-	Patients     Cell          `json:"patients"`             // patients with accepted beats
+	Patients     Cell          `json:"patients"`             // patients with accepted beats, and those of OnlyInAll
 	Sums         Opened        `json:"sums"`                 // the decrypted integers, to recompute Value from
 	Parts        *Parts        `json:"parts,omitempty"`
 	AllIntervals *AllIntervals `json:"all_intervals,omitempty"` // only with [Spec.All]
 	Notes        []string      `json:"notes,omitempty"`         // caveats for the reader
 	Withheld     string        `json:"-"`                       // the one of Notes that [Result.ExplainUndivided] has added
+
+	// OnlyInAll counts the patients who have no accepted interval, beside others who have.
+	OnlyInAll Bounds `json:"-"`
 
 	// ObservedSeconds and RejectedBeats belong to the coverage of the output.
 	ObservedSeconds Cell `json:"-"`

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -32,10 +33,41 @@ func (q *Querier) addAllIntervals(rec *record.Query, ask Request) Request {
 		if refusal, ok := errors.AsType[*fsm.Refusal](err); ok {
 			ask.whyNotAll = refusal.Text
 		}
+		if q.precedesCounting(rec) {
+			ask.whyNotAll += "; statnet ecg hrv gives them for a file"
+		}
 		return ask
 	}
 	ask.Spec, rec.Params = spec, trial.Params
 	return ask
+}
+
+// precedesCounting reports whether a query's window begins before gateways counted all intervals.
+func (q *Querier) precedesCounting(rec *record.Query) (precedes bool) {
+	q.Ledger.View(func(s *fsm.State) { precedes = s.CountsAll() && rec.From < s.AllFrom() })
+	return precedes
+}
+
+// briefProbe bounds the wait for verifiers' checkpoints in [Querier.catchUpForAll]. A cluster may await
+// its upgrade or its keys for weeks, during which an unresponsive verifier must not hold up queries.
+const briefProbe = 500 * time.Millisecond
+
+// catchUpForAll brings the local ledger copy up to date if that may give a draft all intervals, because
+// the copy may predate the upgrade or the new proof keys. It reports whether the ledger counts them.
+func (q *Querier) catchUpForAll(ctx context.Context, draft Request) (countsAll bool) {
+	if draft.whyNotAll == "" {
+		return false
+	}
+	look := func(s *fsm.State) { countsAll = s.CountsAll() }
+	if q.Ledger.View(look); countsAll { // the follower may have advanced since the draft
+		return true
+	}
+	brief, cancel := context.WithTimeout(ctx, briefProbe)
+	defer cancel()
+	size, _ := q.probeLedger(brief)
+	_ = q.waitUntil(ctx, catchUpTimeout, func(s *fsm.State) bool { return s.Size() >= size }) // the query runs without them
+	q.Ledger.View(look)
+	return countsAll
 }
 
 // runAttempt is [Querier.runOnce], and repeats the attempt without all=1 if a gateway lacks those sums.

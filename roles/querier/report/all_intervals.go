@@ -93,3 +93,28 @@ func (o *Output) NoteWithoutAll(why string) {
 		o.Notes = append(slices.Clip(o.Notes), o.WithoutAll)
 	}
 }
+
+// NotePatientsOfAll adds a note on the patients without accepted intervals: how many the result has, or
+// that it omits such patients.
+func (o *Output) NotePatientsOfAll(omitsThem bool) {
+	switch n := o.OnlyInAll; {
+	case omitsThem:
+		o.PatientsOfAll = "a patient without any accepted interval, as in pure bigeminy, is not in this result, nor in its figures of all intervals"
+	case n.Most == 0:
+		return
+	default:
+		o.PatientsOfAll = describeOnlyInAll(n)
+	}
+	o.Notes = append(slices.Clip(o.Notes), o.PatientsOfAll)
+}
+
+func describeOnlyInAll(n stat.Bounds) string {
+	subject, has, is := CountPatients(int(n.Most)), "have", "are"
+	if n.Most == 1 {
+		has, is = "has", "is"
+	}
+	if n.Least < n.Most {
+		subject = "up to " + subject
+	}
+	return fmt.Sprintf("%s %s no accepted interval, and %s only in the figures of all intervals", subject, has, is)
+}

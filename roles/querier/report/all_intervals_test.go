@@ -57,12 +57,16 @@ func TestAPureBigeminyHasAllIntervals(t *testing.T) {
 }
 
 func TestThePartsOfACohortAreNotThoseOfAllIntervals(t *testing.T) {
-	for statistic, parts := range map[stat.Statistic]string{stat.Variance: "Parts of RR variance ", stat.StdDev: "Pooled variance "} {
+	for statistic, parts := range map[stat.Statistic]string{stat.Variance: "Parts of RR variance ", stat.StdDev: "  its variance "} {
 		plain, in := inputOf(t, stat.Spec{Statistic: statistic, Signal: stat.RR}), inputOf(t, stat.Spec{Statistic: statistic, Signal: stat.RR, All: true})
 		lines := answerLines(in)
 		must.Equal(t, lines[0], answerLines(plain)[0])
-		must.Contains(t, lines[1], "All intervals ")
-		must.Contains(t, lines[2], parts)
+		rowOfAll, rowOfParts := 1, 2
+		if statistic == stat.StdDev {
+			rowOfAll, rowOfParts = 3, 1
+		}
+		must.Contains(t, lines[rowOfAll], "All intervals ")
+		must.Contains(t, lines[rowOfParts], parts)
 
 		plain.Output.Verification.Proofs, in.Output.Verification.Proofs = "full", "full"
 		must.Equal(t, strings.Count(printedAs(t, cli.Table, in.Output), "\n"), strings.Count(printedAs(t, cli.Table, plain.Output), "\n")+2)

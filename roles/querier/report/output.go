@@ -30,7 +30,8 @@ type Output struct {
 	Timing       map[string]int64 `json:"timing_ms"`
 	Subject
 
-	WithoutAll string `json:"-"` // see [Output.NoteWithoutAll]
+	WithoutAll    string `json:"-"` // see [Output.NoteWithoutAll]
+	PatientsOfAll string `json:"-"` // see [Output.NotePatientsOfAll]
 
 	// What the user has typed is not in the JSON, except that the finding of a trend repeats Cut.
 	Cut       string `json:"-"` // names the minutes that rounding has cut from the window

@@ -56,14 +56,17 @@ func (r *Page) setNumbers(o Output) {
 }
 
 // addSpread adds the figures that follow a variance or standard deviation. Those of all intervals leave
-// no room in the row for the root of the variance.
+// no room in the row for the root of the variance, and a cohort's SDNN leaves none for their RMSSD.
 func (r *Page) addSpread(o Output, headlines []field) {
 	root, all := rootOfVariance(o, headlines), allFigures(o)
 	if all == nil {
 		r.Figures = append(r.Figures, root...)
 		return
 	}
-	r.Figures = append(r.Figures, all...)
+	const screened = 2 // the rate and the share of irregular beats
+	room := min(len(all), maxHeadlines-screened-len(headlines))
+	r.Figures = append(r.Figures, all[:room]...)
+	r.addCounts(all[room:])
 	for _, f := range root {
 		r.Table.add(strings.Replace(f.Name, "its square root", "root of RR variance", 1), f.Value, f.Unit)
 	}
@@ -119,7 +122,7 @@ func rootOfVariance(o Output, headlines []field) []Figure {
 		return nil
 	}
 	name := displayNames["sdnn"]
-	if o.Patients.Count > 1 {
+	if o.PatientsOfValue() > 1 {
 		name = "Pooled SD"
 	}
 	variance, _ := headlines[i].exact.Float()
