@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/chain/fsm"
 	"statnet/chain/note"
 	"statnet/chain/receipt"
 	"statnet/chain/record"
@@ -114,4 +115,11 @@ func TestMissingKeysNameTheirManifest(t *testing.T) {
 
 	must.OK(t, reverify(t.Context(), data, report, receipt.OnlyKeys(&queriertest.Keys{}, &queriertest.Keys{Digest: report.Key.Proofs}), nil))
 	must.Equal(t, checkedOf(report).Warnings, []string{"PROOFS: INSECURE TEST KEYS: whoever made them can forge every proof"})
+}
+
+func TestANewerReceiptAsksForAnUpdate(t *testing.T) {
+	err := receiptError(&receipt.Failure{Check: "ROSTER", Item: "leaf 9", Err: fsm.ErrNewer})
+	must.Equal(t, cli.CodeOf(err), cli.VerificationFailed)
+	must.Contains(t, err.Error(), "not verified: this build of statnet is too old")
+	must.Lacks(t, err.Error(), "VERIFICATION FAILED")
 }
