@@ -54,7 +54,7 @@ func (v *Verifier) isLedgerCurrent() (current bool) {
 
 // upgradeLedger proposes newer protocols until the ledger has this build's or ctx ends.
 func (v *Verifier) upgradeLedger(ctx context.Context) error {
-	if err := v.callers.load(v.Dir); err != nil {
+	if err := v.callers.load(v.Dir, v.Now()); err != nil {
 		v.Log.Warn("the earlier calls of older builds are forgotten", "file", olderCallsFile, "err", err)
 	}
 	for logged := ""; !v.isLedgerCurrent(); {
@@ -79,7 +79,7 @@ func (v *Verifier) saveCallers() {
 	if v.upgradeDue() || v.isLedgerCurrent() {
 		return
 	}
-	if err := v.callers.save(v.Dir); err != nil { // the next round tries again
+	if err := v.callers.save(v.Dir, v.Now()); err != nil { // the next round tries again
 		v.Log.Debug("cannot store the calls of older builds", "err", err)
 	}
 }

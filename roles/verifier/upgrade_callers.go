@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
@@ -32,6 +33,13 @@ const (
 	// A running watch calls again within 11 s, and may have the id of a doctor or an operator.
 	reconnectTime = 15 * time.Second
 
+	// longCall is the time after which a call counts as that of a service, which follows the ledger.
+	longCall = 30 * time.Second
+
+	// serviceGap is how long an upgrade waits for an older service of a querier or an operator to
+	// reconnect. Other programs share its path, so their calls do not show that it was updated.
+	serviceGap = 10 * time.Minute
+
 	// olderCallsFile keeps the calls of older builds over a restart. It is in the data directory,
 	// and exists only while an upgrade waits.
 	olderCallsFile = "older-calls.json"
@@ -43,32 +51,73 @@ type call struct {
 	At       time.Time `json:"at"`    // rounded up to the hour, so that the file seldom changes
 }
 
+// savedCall is an entry of olderCallsFile. Its call is zero if the last one came from the new build.
+type savedCall struct {
+	call
+
+	HasService bool `json:"service,omitempty"` // an older service runs, or may reconnect
+}
+
 // callers remembers the builds with which nodes call. Its zero value is ready for use.
 type callers struct {
 	mu   sync.Mutex
 	last map[string]call // by path; guarded by mu
 	open map[string]int  // by path: the running calls of older builds; guarded by mu
 
-	saved map[string]call // the content of olderCallsFile; only upgradeLedger uses it
+	// services has, by path, the time until which an older service may reconnect. It is guarded by mu.
+	services map[string]time.Time
+
+	saved map[string]savedCall // the content of olderCallsFile; only upgradeLedger uses it
+}
+
+// prepare makes the maps. The caller holds mu.
+func (c *callers) prepare() {
+	if c.last == nil {
+		c.last, c.open, c.services = map[string]call{}, map[string]int{}, map[string]time.Time{}
+	}
+}
+
+// locked returns a function that runs f with mu held.
+func (c *callers) locked(f func()) func() {
+	return func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		f()
+	}
 }
 
 // note records a call, which runs until ctx ends.
 func (c *callers) note(ctx context.Context, path string, protocol uint64, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.last == nil {
-		c.last, c.open = map[string]call{}, map[string]int{}
-	}
+	c.prepare()
 	c.last[path] = call{protocol, now.UTC().Truncate(time.Hour).Add(time.Hour)}
-	if !fsm.IsOutdated(protocol) {
-		return
+	role, id, _ := strings.Cut(path, "/")
+	switch {
+	case fsm.IsOutdated(protocol):
+		c.noteOlder(ctx, path, now, role == config.RoleQuerier || role == config.RoleOperator)
+	case role == config.RoleQuerier && config.IsWatch(id): // a watch is the only service with such an id
+		replaced := time.AfterFunc(longCall, c.locked(func() { delete(c.services, path) }))
+		context.AfterFunc(ctx, func() { replaced.Stop() })
+	}
+}
+
+// noteOlder follows a call of an older build to its end. A long call on a path that several programs
+// share is remembered as a service. The caller holds mu.
+func (c *callers) noteOlder(ctx context.Context, path string, now time.Time, isShared bool) {
+	began := time.Now()
+	noteService := func() {
+		if lasted := time.Since(began); isShared && lasted >= longCall {
+			c.services[path] = now.Add(lasted + serviceGap)
+		}
 	}
 	c.open[path]++
-	context.AfterFunc(ctx, func() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
+	long := time.AfterFunc(longCall, c.locked(noteService)) // so that it is saved while it runs
+	context.AfterFunc(ctx, c.locked(func() {
+		long.Stop()
+		noteService()
 		c.open[path]--
-	})
+	}))
 }
 
 // lastCalls returns each node's last call, by path.
@@ -94,6 +143,8 @@ func (c *callers) awaited(members []config.Member, now time.Time) (out node.Awai
 			out.Unheard = append(out.Unheard, m.Path())
 		case hasCalled && isRemembered && fsm.IsOutdated(last.Protocol):
 			out.TooOld = append(out.TooOld, m.Path())
+		case now.Before(c.services[m.Path()]):
+			out.AddInterrupted(m.Path(), c.services[m.Path()])
 		}
 	}
 	return out
@@ -107,8 +158,9 @@ func isAlwaysAwaited(m config.Member) bool {
 	return m.Role == config.RoleServer || m.Role == config.RoleGateway
 }
 
-// load adds the saved calls of the nodes that have not called since the start.
-func (c *callers) load(dir string) error {
+// load adds the saved calls of the nodes that have not called since the start. A saved service
+// gets the whole serviceGap again, because it could not reconnect to a stopped verifier.
+func (c *callers) load(dir string, now time.Time) error {
 	data, err := os.ReadFile(filepath.Join(dir, olderCallsFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -116,29 +168,47 @@ func (c *callers) load(dir string) error {
 	if err != nil {
 		return err
 	}
-	saved := map[string]call{}
+	saved := map[string]savedCall{}
 	if err := json.Unmarshal(data, &saved); err != nil {
 		return err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.last == nil {
-		c.last, c.open = map[string]call{}, map[string]int{}
-	}
+	c.prepare()
 	for path, last := range saved {
-		if _, hasCalled := c.last[path]; !hasCalled {
-			c.last[path] = last
+		if _, hasCalled := c.last[path]; !hasCalled && !last.At.IsZero() {
+			c.last[path] = last.call
+		}
+		if last.HasService {
+			c.services[path] = now.Add(serviceGap)
 		}
 	}
 	c.saved = saved
 	return nil
 }
 
-// save stores the last calls that came from older builds, if they have changed. It omits the
-// others, because a node may go back to its older build while this verifier is stopped.
-func (c *callers) save(dir string) error {
-	older := c.lastCalls()
-	maps.DeleteFunc(older, func(_ string, last call) bool { return !fsm.IsOutdated(last.Protocol) })
+// olderCalls returns the last calls that came from older builds, and the older services. It omits
+// the other calls, because a node may go back to its older build while this verifier is stopped.
+func (c *callers) olderCalls(now time.Time) map[string]savedCall {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	older := map[string]savedCall{}
+	for path, last := range c.last {
+		if fsm.IsOutdated(last.Protocol) {
+			older[path] = savedCall{call: last}
+		}
+	}
+	for path, until := range c.services {
+		if c.open[path] > 0 || now.Before(until) {
+			older[path] = savedCall{older[path].call, true}
+		}
+	}
+	return older
+}
+
+// save stores [callers.olderCalls], if they have changed.
+func (c *callers) save(dir string, now time.Time) error {
+	older := c.olderCalls(now)
 	if maps.Equal(older, c.saved) {
 		return nil
 	}

@@ -89,6 +89,65 @@ func TestARunningOlderWatchIsAwaited(t *testing.T) {
 	})
 }
 
+// noteLasting notes a call that ends after d, and returns the time of its end. It needs virtual time.
+func (c *callers) noteLasting(path string, protocol uint64, d time.Duration) time.Time {
+	ctx, cancel := context.WithTimeout(context.Background(), d)
+	defer cancel()
+	c.note(ctx, path, protocol, callTime)
+	<-ctx.Done()
+	synctest.Wait()
+	return callTime.Add(d)
+}
+
+// TestAnInterruptedOlderServiceIsAwaited has the new build call after a call of the older one has ended.
+func TestAnInterruptedOlderServiceIsAwaited(t *testing.T) {
+	const short = longCall - time.Second
+	for name, tt := range map[string]struct {
+		path         string
+		older, newer time.Duration
+		isAwaited    bool
+	}{
+		"an operator's watch, beside her issuer": {"operator/op-1", time.Hour, time.Minute, true},
+		"a doctor's watch, beside her dashboard": {"querier/dr-a", time.Hour, time.Minute, true},
+		"a watch, beside a command":              {"querier/watch", time.Hour, short, true},
+		"an updated watch":                       {"querier/watch", time.Hour, time.Minute, false},
+		"a doctor's query":                       {"querier/dr-a", short, time.Second, false},
+		"an updated gateway":                     {"gateway/gw-1", time.Hour, time.Second, false},
+		"an updated server":                      {"server/s1", time.Hour, time.Second, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var c callers
+				until := c.noteLasting(tt.path, fsm.Version-1, tt.older).Add(10 * time.Minute)
+				c.noteLasting(tt.path, fsm.Version, tt.newer)
+				var want node.Awaited
+				if tt.isAwaited {
+					want = node.Awaited{Interrupted: []string{tt.path}, Until: until}
+				}
+				must.Equal(t, c.awaited(membersOf(tt.path), until.Add(-time.Second)), want)
+				must.Equal(t, c.awaited(membersOf(tt.path), until).IsEmpty(), true)
+				must.Equal(t, len(c.olderCalls(until)), 0)
+			})
+		})
+	}
+}
+
+// TestARestartKeepsAnOlderService stops a verifier while an older watch runs beside the new build.
+func TestARestartKeepsAnOlderService(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const path = "operator/op-1"
+		dir, restart := t.TempDir(), callTime.Add(time.Hour)
+		var before, after callers
+		before.note(t.Context(), path, fsm.Version-1, callTime)
+		before.noteLasting(path, fsm.Version, time.Hour)
+		must.OK(t, before.save(dir, restart))
+
+		must.OK(t, after.load(dir, restart))
+		must.Equal(t, after.awaited(membersOf(path), restart), node.Awaited{Interrupted: []string{path}, Until: restart.Add(serviceGap)})
+		must.Equal(t, after.awaited(membersOf(path), restart.Add(serviceGap)).IsEmpty(), true)
+	})
+}
+
 // TestARestartKeepsOnlyOlderCalls checks that a doctor's older call is remembered, that a gateway
 // must show its build again, and that a call since the start prevails.
 func TestARestartKeepsOnlyOlderCalls(t *testing.T) {
@@ -98,14 +157,14 @@ func TestARestartKeepsOnlyOlderCalls(t *testing.T) {
 		before.noteEnded("querier/dr-a", fsm.Version-1)
 		before.noteEnded("querier/dr-b", fsm.Version-1)
 		before.noteEnded("gateway/gw-1", fsm.Version)
-		must.OK(t, before.save(dir))
+		must.OK(t, before.save(dir, callTime))
 
 		after.noteEnded("querier/dr-b", fsm.Version)
-		must.OK(t, after.load(dir))
+		must.OK(t, after.load(dir, callTime))
 		got := after.awaited(membersOf("gateway/gw-1", "querier/dr-a", "querier/dr-b"), callTime)
 		must.Equal(t, got, node.Awaited{TooOld: []string{"querier/dr-a"}, Unheard: []string{"gateway/gw-1"}})
 
 		testkit.Write(t, dir+"/"+olderCallsFile, "{")
-		must.Equal(t, after.load(dir) != nil, true)
+		must.Equal(t, after.load(dir, callTime) != nil, true)
 	})
 }

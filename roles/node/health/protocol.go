@@ -42,7 +42,8 @@ func (c *Cluster) findOutdated(reports map[string]string) {
 }
 
 // showsOlderBuild reports whether a node's own claim is older than Newest. A gateway that can serve
-// the ledger is not judged by an older server, to which it does not reveal a newer version.
+// the ledger is not judged by an older server or by an older build of this command, because neither
+// learns of its newer version.
 func (c *Cluster) showsOlderBuild(n Node) bool {
 	if n.Protocol == 0 || !fsm.IsOlder(n.Protocol, c.Newest) {
 		return false
@@ -50,12 +51,15 @@ func (c *Cluster) showsOlderBuild(n Node) bool {
 	if n.Role != config.RoleGateway || node.IsTooOld(n.Protocol, c.Protocol) {
 		return true
 	}
+	if fsm.IsUnknown(c.Newest) {
+		return false
+	}
 	return !slices.Contains(c.TooOld, config.RoleServer+"/"+n.Detail[attachedTo]) // servers come first
 }
 
 // findAwaited completes TooOld and Waits with the members for which any verifier waits. Each verifier
 // knows only the calls that it has got.
-func (c *Cluster) findAwaited(members []config.Member, reports map[string]string) {
+func (c *Cluster) findAwaited(members []config.Member, seen *gatewayReports) {
 	if !c.isUpgradePending() {
 		return
 	}
@@ -64,12 +68,27 @@ func (c *Cluster) findAwaited(members []config.Member, reports map[string]string
 		if slices.Contains(c.TooOld, m.Path()) {
 			awaited.TooOld = append(awaited.TooOld, m.Path())
 		} else {
-			awaited.AddFrom(reports, m.Path())
+			awaited.AddFrom(seen.details, m.Path())
 		}
 	}
 	if !awaited.IsEmpty() {
-		c.TooOld, c.Waits = awaited.TooOld, awaited.Describe(c.Newest)+". "+adviseAbout(awaited)
+		c.TooOld, c.Waits = awaited.TooOld, awaited.Describe(c.Newest)+". "+adviseAbout(awaited, seen.unheardBy(awaited.Unheard))
 	}
+}
+
+// noteUnheard records if a verifier reports, with one entry of its detail, that it has not heard from a node.
+func (s *gatewayReports) noteUnheard(verifier, key, value string) {
+	path, isAwaited := strings.CutPrefix(key, wire.ProtocolAwaited)
+	if isAwaited && value == node.AwaitedUnheard {
+		s.unheard[verifier] = append(s.unheard[verifier], path)
+	}
+}
+
+// unheardBy returns the ids of the verifiers that have not heard from one of the given nodes.
+func (s *gatewayReports) unheardBy(paths []string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.unheard)), func(id string) bool {
+		return !slices.ContainsFunc(s.unheard[id], func(p string) bool { return slices.Contains(paths, p) })
+	})
 }
 
 // withAwaited adds the awaited nodes that members lacks. A verifier's status lists no queriers or
@@ -90,18 +109,24 @@ func (c *Cluster) isUpgradePending() bool {
 	return !fsm.IsUnserved(c.Protocol) && fsm.IsOlder(c.Protocol, c.Newest)
 }
 
-// adviseAbout returns what ends the wait for some nodes.
-func adviseAbout(awaited node.Awaited) string {
-	advice := "This wait pauses no query. Install the newest statnet on those machines, in any order, and restart their services"
+// adviseAbout returns what ends the wait for some nodes. The given verifiers have not heard from some of them.
+func adviseAbout(awaited node.Awaited, verifiers []string) string {
 	paths := slices.Concat(awaited.TooOld, awaited.Unheard)
+	if len(paths) == 0 {
+		return "This wait pauses no query, and ends by itself."
+	}
+	advice := "This wait pauses no query. Install the newest statnet on those machines, in any order, and restart their services"
 	hasRole := func(role string) bool {
 		return slices.ContainsFunc(paths, func(p string) bool { return strings.HasPrefix(p, role+"/") })
 	}
 	if hasRole(config.RoleQuerier) || hasRole(config.RoleOperator) {
-		advice += ". A doctor or an operator counts as updated once she has run statnet status with it"
+		advice += ". A doctor or an operator counts as updated once her older services have stopped and she has run statnet status with it"
 	}
 	if len(awaited.Unheard) > 0 {
-		advice += ". A node that is not heard from must run, and reach every verifier"
+		advice += ". A node that is not heard from must run, and reach every verifier (not reached: " + node.ListIDs(verifiers) + ")"
+	}
+	if slices.ContainsFunc(awaited.Unheard, func(p string) bool { return strings.HasPrefix(p, config.RoleQuerier+"/") }) {
+		advice += ". Remove a retired watch from the roster"
 	}
 	if hasRole(config.RoleGateway) {
 		advice += ". Update a gateway rather than remove it: a removed gateway takes its recordings with it"

@@ -6,9 +6,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/config"
+	"statnet/roles/node"
+	"statnet/test/must"
 	"statnet/wire"
 )
 
@@ -39,4 +42,33 @@ func TestOlderBuildsAreNamed(t *testing.T) {
 			t.Errorf("rules %s: remedy %q, want the update of s2", tt.protocol, remedy)
 		}
 	}
+}
+
+// waitingCluster returns the status while v2 awaits some nodes for a version that this build does
+// not know. The server shows both gateways with the ledger's version.
+func waitingCluster(awaited node.Awaited) *Cluster {
+	c := &config.Cluster{Verifiers: []config.Verifier{{ID: "v1"}, {ID: "v2"}}, Servers: []config.Server{{ID: "s1"}},
+		Gateways: []config.Gateway{{ID: "gw-1", Server: "s1"}, {ID: "gw-2", Server: "s1"}}}
+	active, newer := fmt.Sprint(fsm.Version), fmt.Sprint(fsm.Version+1)
+	detail := map[string]string{wire.ProtocolActive: active, wire.ProtocolKnown: newer}
+	awaited.AddTo(detail)
+	return summarise(c, map[string]response{
+		"verifier/v1": says(9, map[string]string{wire.ProtocolActive: active, wire.ProtocolKnown: newer}),
+		"verifier/v2": says(9, detail),
+		"server/s1": {NodeStatus: wire.NodeStatus{Health: "ok", Attached: []string{"gw-1", "gw-2"},
+			Detail: map[string]string{wire.ProtocolKnown: newer, "rules_known gw-1": active, "rules_known gw-2": active}}},
+	})
+}
+
+func TestAnOlderBuildLeavesGatewaysToTheVerifiers(t *testing.T) {
+	must.Equal(t, waitingCluster(node.Awaited{TooOld: []string{"gateway/gw-2"}}).TooOld, []string{"gateway/gw-2"})
+}
+
+func TestTheStatusSaysWhatEndsAWait(t *testing.T) {
+	must.Contains(t, waitingCluster(node.Awaited{TooOld: []string{"operator/op-1"}}).Waits, "once her older services have stopped and")
+	must.Contains(t, waitingCluster(node.Awaited{Unheard: []string{"querier/watch"}}).Waits, "(not reached: v2). Remove a retired watch from the roster.")
+	must.Lacks(t, waitingCluster(node.Awaited{Unheard: []string{"server/s1"}}).Waits, "Remove")
+
+	interrupted := node.Awaited{Interrupted: []string{"operator/op-1"}, Until: time.Date(2027, 1, 4, 12, 40, 5, 0, time.UTC)}
+	must.HasSuffix(t, waitingCluster(interrupted).Waits, "; an older service may reconnect until 12:40:05 UTC: op-1. This wait pauses no query, and ends by itself.")
 }
