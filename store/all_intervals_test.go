@@ -292,3 +292,22 @@ func TestDumpsHaveAllIntervalsFromTheUpgradeOn(t *testing.T) {
 	must.OK(t, older.Load(bytes.NewReader(d.dumps[0])))
 	must.Equal(t, errors.Is(older.Load(bytes.NewReader(d.dumps[1])), store.ErrDump), true)
 }
+
+// The row behind a recorded run may be that of a thinned hour, whose rejected beats could be a bigeminy.
+func TestASkippedRowOfAnOlderBuildLacksAllIntervals(t *testing.T) {
+	const hour = (epoch0/12 + 1) * 12
+	s := open(t)
+	recordBigeminy(t, s, hour)
+	asOlderBuild(t, s, func() {
+		add(t, s, store.PatientBatch{Beats: crowded((hour+1)*epochUs, 9, 400, ecg.Quality)})
+		closeTo(t, s, hour+2)
+	})
+	got, err := s.RecordedSums(patient, hour, hour+2)
+	must.OK(t, err)
+	must.Equal(t, got.LacksAll, true)
+	alone, err := s.RecordedSums(patient, hour, hour+1)
+	must.OK(t, err)
+	must.Equal(t, alone.All, bigeminy)
+	alone.All = stat.Moments{}
+	must.Equal(t, got.Totals, alone.Totals)
+}

@@ -64,6 +64,8 @@ func (p patient) recordedWindow(from, to int64) (sum Difference, err error) {
 		}
 		if t.N > 0 || t.Pauses > 0 {
 			sum.add(t)
+		} else if t.All.N > 0 || t.LacksAll { // the skipped row holds a pure bigeminy, or may hold one
+			sum.add(Difference{LacksAll: true})
 		}
 	}
 	return sum, nil
