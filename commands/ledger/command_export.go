@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"statnet/chain/blob"
-	"statnet/chain/fsm"
 	"statnet/chain/note"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
@@ -135,9 +134,6 @@ func checkExport(path string, policy note.Policy) (Checked, error) {
 	}
 	defer f.Close()
 	c, err := verifyExport(bufio.NewReaderSize(f, 1<<20), policy)
-	if errors.Is(err, fsm.ErrNewer) {
-		return c, tooOldError(err)
-	}
 	if err != nil {
 		return c, &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: " + strings.SplitN(err.Error(), "\n", 2)[0],
 			Cause: path + " is not what the verifiers co-signed", Next: "keep the file and contact the operators of the verifiers", Err: err}

@@ -7,6 +7,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -67,6 +69,22 @@ func TestExport(t *testing.T) {
 	if _, err := verifyExport(bytes.NewReader(data), other); err == nil {
 		t.Error("another policy accepts it")
 	}
+}
+
+// The records of an export are checked before its cosignatures, so anybody can claim a newer protocol.
+func TestAnUnsignedExportWithANewerProtocolFails(t *testing.T) {
+	l := fsmtest.New(t, fsmtest.Options{})
+	leaves := append(slices.Clone(l.Leaves), l.Seal("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.Version + 1})))
+	policy := fsm.PolicyAt(l.State.Origin(), l.State.Rosters(), 0)
+	var b bytes.Buffer
+	_, err := writeExport(&b, exportSource{cluster: l.Cluster.Raw, policy: policy, signed: note.Signed{Checkpoint: note.Checkpoint{Size: uint64(len(leaves))}},
+		leaf: func(i uint64) ([]byte, error) { return leaves[i], nil }})
+	must.OK(t, err)
+	path := filepath.Join(t.TempDir(), "ledger.tar")
+	must.OK(t, os.WriteFile(path, b.Bytes(), 0o600))
+	_, err = checkExport(path, policy)
+	must.Is(t, err, fsm.ErrNewer)
+	must.Contains(t, err.Error(), "VERIFICATION FAILED")
 }
 
 // TestExportHoldsAThousandRecordsAMember checks the archive's member size, which lets export hold
