@@ -57,6 +57,10 @@ func (s *gatewayReports) extract(m config.Member, a response) {
 		if strings.HasPrefix(key, committed) && !later || strings.HasPrefix(key, samples.PacePrefix) && !newest {
 			continue
 		}
+		// The longest wait for a node wins: "too old" sorts after "not heard from", and that after any time.
+		if strings.HasPrefix(key, wire.ProtocolAwaited) {
+			value = max(value, have)
+		}
 		s.details[key] = value
 	}
 }

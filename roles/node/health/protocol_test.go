@@ -72,3 +72,22 @@ func TestTheStatusSaysWhatEndsAWait(t *testing.T) {
 	interrupted := node.Awaited{Interrupted: []string{"operator/op-1"}, Until: time.Date(2027, 1, 4, 12, 40, 5, 0, time.UTC)}
 	must.HasSuffix(t, waitingCluster(interrupted).Waits, "; an older service may reconnect until 12:40:05 UTC: op-1. This wait pauses no query, and ends by itself.")
 }
+
+func TestTheVerifierThatWaitsLongestDecides(t *testing.T) {
+	c := &config.Cluster{Verifiers: []config.Verifier{{ID: "v1"}, {ID: "v2"}}}
+	verifier := func(awaited node.Awaited) response {
+		detail := map[string]string{wire.ProtocolActive: fmt.Sprint(fsm.Version), wire.ProtocolKnown: fmt.Sprint(fsm.Version + 1)}
+		awaited.AddTo(detail)
+		return says(9, detail)
+	}
+	paths, noon := []string{"operator/op-1"}, time.Date(2027, 1, 4, 12, 0, 0, 0, time.UTC)
+	longestFirst := []node.Awaited{{TooOld: paths}, {Unheard: paths}, {Interrupted: paths, Until: noon.Add(time.Minute)}, {Interrupted: paths, Until: noon}}
+	for i, longer := range longestFirst {
+		for _, shorter := range longestFirst[i+1:] {
+			for _, order := range [][2]node.Awaited{{longer, shorter}, {shorter, longer}} {
+				got := summarise(c, map[string]response{"verifier/v1": verifier(order[0]), "verifier/v2": verifier(order[1])})
+				must.Contains(t, got.Waits, longer.Describe(fsm.Version+1))
+			}
+		}
+	}
+}
