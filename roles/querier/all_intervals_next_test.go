@@ -169,7 +169,7 @@ func TestAPatientInPureBigeminyCountsAmongThePatients(t *testing.T) {
 	must.Equal(t, a.Query.Participants(), 4)
 	sums := stat.Sums{Sel: a.Ask.Spec.Selection(), Patients: 3, N: 3, S1: 2400, S2: 1_920_000, REJ: 2, OBS: 4 * 1800,
 		All: stat.Moments{N: 5, S1: 4000, S2: 3_380_000, M: 1, D2: 360_000}}
-	a.Result, err = computeStatistic(a.Ask.Spec, sums, a.Query)
+	a.Result, err = computeResult(a.Ask.Spec, sums, a.Query)
 	must.OK(t, err)
 	must.Equal(t, a.Result.Patients.Count, 4)
 	must.Contains(t, printedAs(t, cli.Table, q.output(a)), ", 30 min per patient")

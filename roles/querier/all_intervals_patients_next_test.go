@@ -64,6 +64,20 @@ policy:
 	return w, q
 }
 
+// decodedSums returns what a querier decrypts from the totals of some patients.
+func decodedSums(t *testing.T, spec stat.Spec, patients ...stat.Totals) stat.Sums {
+	t.Helper()
+	p, err := stat.Encode(patients, spec.Selection())
+	must.OK(t, err)
+	var coefficients []uint32
+	for _, limb := range p {
+		coefficients = append(coefficients, uint32(limb))
+	}
+	sums, err := stat.Decode(coefficients, spec.Selection())
+	must.OK(t, err)
+	return sums
+}
+
 func TestPureBigeminyBesideOtherPatients(t *testing.T) {
 	_, q := mixedWard(t, false)
 	ask := lastHour(q)
@@ -75,15 +89,7 @@ func TestPureBigeminyBesideOtherPatients(t *testing.T) {
 	must.Equal(t, o.Coverage.ExpectedSeconds, 4*uint64(a.Window.To-a.Window.From))
 	must.Equal(t, o.AllIntervals.Count, 2*4402+2*4400)
 
-	p, err := stat.Encode([]stat.Totals{queriertest.OneHour(800), queriertest.OneHour(820)}, ask.Spec.Selection())
-	must.OK(t, err)
-	var coefficients []uint32
-	for _, limb := range p {
-		coefficients = append(coefficients, uint32(limb))
-	}
-	sums, err := stat.Decode(coefficients, ask.Spec.Selection())
-	must.OK(t, err)
-	others, err := stat.Compute(ask.Spec, sums)
+	others, err := stat.Compute(ask.Spec, decodedSums(t, ask.Spec, queriertest.OneHour(800), queriertest.OneHour(820)))
 	must.OK(t, err)
 	must.Equal(t, []any{o.Value, o.Also, o.Parts}, []any{others.Value, others.Also, others.Parts})
 
@@ -133,9 +139,48 @@ func TestAnAuditedResultSaysThatItOmitsPureBigeminy(t *testing.T) {
 
 	answer := a.Query.Answers["gateway/gw-2"].Record
 	answer.Parts[0].Patients = answer.Parts[0].Patients[:1]
-	must.Contains(t, q.output(a).PatientsOfAll, "as in pure bigeminy, is not in this result")
+	must.Contains(t, q.output(a).PatientsOfAll, "as in pure bigeminy, would not be in this result")
 	a.Ask.Spec.All = false
 	must.Equal(t, q.output(a).PatientsOfAll, "")
+}
+
+func TestAnAuditedResultSaysThatItOmitsAStayInPureBigeminy(t *testing.T) {
+	_, _, q := playedCluster(t, grantsRMSSD)
+	a, err := q.Run(t.Context(), varianceOfLastHour(q))
+	must.OK(t, err)
+	one, two := &a.Query.Answers["gateway/gw-1"].Record.Parts[0], &a.Query.Answers["gateway/gw-2"].Record.Parts[0]
+	one.Patients, two.Patients = append(one.Patients, two.Patients[1]), two.Patients[:1]
+	must.Contains(t, q.output(a).PatientsOfAll, "a patient or a stay without")
+}
+
+func TestAPatientInPureBigeminyIsNotCalledUnrecorded(t *testing.T) {
+	l := fsmtest.Keyed(t, fsmtest.Options{})
+	l.Worn = allWornBut("p-0004", "p-0006")
+	query, _ := askAndLoad(l, l.QueryRecord(), nil)
+	q, a := assessed(t, l, query)
+	for isAll, want := range map[bool]string{true: "4 of 6 patients are included", false: "4 of 6 patients were recorded"} {
+		a.Ask.Spec.All = isAll
+		must.Equal(t, q.output(a).Notes[0], want)
+	}
+}
+
+// A pause puts a patient in pure bigeminy into an audited answer, but she gives no cover for the others.
+func TestAnAuditedResultCountsAPureBigeminyWithAPause(t *testing.T) {
+	_, _, q := playedCluster(t, grantsRMSSD)
+	a, err := q.Run(t.Context(), varianceOfLastHour(q))
+	must.OK(t, err)
+	must.Equal(t, a.Query.Audited(), true)
+	normal, paused := queriertest.OneHour(800), pureBigeminy
+	paused.Pauses = 1
+	compute := func(patients ...stat.Totals) stat.Result {
+		r, err := computeResult(a.Ask.Spec, decodedSums(t, a.Ask.Spec, patients...), a.Query)
+		must.OK(t, err)
+		return r
+	}
+	r := compute(normal, normal, normal, paused)
+	must.Equal(t, [2]uint64{r.Patients.Count, r.PatientsOfValue()}, [2]uint64{4, 3})
+	must.Equal(t, compute(normal, paused, paused, paused).Patients, stat.Cell{Below: 3})
+	must.Equal(t, compute(paused, paused, paused, paused).AllIntervals == nil, true)
 }
 
 func TestACopyFromBeforeTheUpgradeGivesNoFalseReason(t *testing.T) {

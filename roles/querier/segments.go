@@ -31,10 +31,7 @@ func computeStatistic(spec stat.Spec, sums stat.Sums, query *fsm.Query) (result 
 	if segmented || spec.Undivided {
 		result.ExplainUndivided(whyUndivided(query))
 	}
-	// The sums count only patients with accepted beats. All intervals and the recorded time also
-	// include a patient in pure bigeminy.
-	isAllRejected := sums.Patients == 0
-	if isAllRejected || result.AllIntervals != nil {
+	if sums.Patients == 0 { // every beat was rejected
 		result.Patients.Count = patients
 	}
 	return result, err

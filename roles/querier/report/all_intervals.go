@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"statnet/stat"
 )
@@ -94,18 +95,19 @@ func (o *Output) NoteWithoutAll(why string) {
 	}
 }
 
-// NotePatientsOfAll adds a note on the patients without accepted intervals: how many the result has, or
-// that it omits such patients.
-func (o *Output) NotePatientsOfAll(omitsThem bool) {
-	switch n := o.OnlyInAll; {
-	case omitsThem:
-		o.PatientsOfAll = "a patient without any accepted interval, as in pure bigeminy, is not in this result, nor in its figures of all intervals"
-	case n.Most == 0:
-		return
-	default:
-		o.PatientsOfAll = describeOnlyInAll(n)
+// NotePatientsOfAll adds a note on the patients without accepted intervals: how many the result has, and
+// that it may omit such patients.
+func (o *Output) NotePatientsOfAll() {
+	var clauses []string
+	if o.OnlyInAll.Most > 0 {
+		clauses = append(clauses, describeOnlyInAll(o.OnlyInAll))
 	}
-	o.Notes = append(slices.Clip(o.Notes), o.PatientsOfAll)
+	if o.MayOmitBigeminy {
+		clauses = append(clauses, "a patient or a stay without any accepted interval or pause, as in pure bigeminy, would not be in this result, nor in its figures of all intervals")
+	}
+	if o.PatientsOfAll = strings.Join(clauses, "; "); o.PatientsOfAll != "" {
+		o.Notes = append(slices.Clip(o.Notes), o.PatientsOfAll)
+	}
 }
 
 func describeOnlyInAll(n stat.Bounds) string {

@@ -13,11 +13,12 @@ func TestEveryOutputSaysOnceWhomAllIntervalsDescribe(t *testing.T) {
 	for note, n := range map[string]stat.Bounds{
 		"patient has no accepted interval, and is only":     {Least: 1, Most: 1},
 		"to 2 patients have no accepted interval, and are ": {Least: 1, Most: 2},
-		"as in pure bigeminy, is not in this result":        {},
+		"of all intervals; a patient or a stay without":     {Least: 2, Most: 2},
+		"as in pure bigeminy, would not be in this result":  {},
 	} {
 		in := inputOf(t, stat.Spec{Statistic: stat.Variance, Signal: stat.RR, All: true})
-		in.Output.OnlyInAll = n
-		in.Output.NotePatientsOfAll(n.Most == 0)
+		in.Output.OnlyInAll, in.Output.MayOmitBigeminy = n, n.Most != 1
+		in.Output.NotePatientsOfAll()
 		for _, text := range []string{printedAs(t, cli.Table, in.Output), printedAs(t, cli.CSV, in.Output), printedAs(t, cli.JSON, in.Output),
 			document(t, in.WriteHTML), document(t, in.WriteCSV), bundleOf(t, in, "")} {
 			must.Equal(t, strings.Count(strings.Join(strings.Fields(text), " "), note), 1)

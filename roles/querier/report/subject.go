@@ -55,11 +55,15 @@ func (o Output) countedIn() string {
 }
 
 func (o Output) recordedNote() string {
-	verb := "were"
-	if o.Patients.Count == 1 {
-		verb = "was"
+	one, several := "was recorded", "were recorded"
+	if o.MayOmitBigeminy {
+		one, several = "is included", "are included"
 	}
-	return fmt.Sprintf("%s of %s %s recorded%s", o.Patients, CountPatients(o.Eligible), verb, o.countedIn())
+	verb := several
+	if o.Patients.Count == 1 {
+		verb = one
+	}
+	return fmt.Sprintf("%s of %s %s%s", o.Patients, CountPatients(o.Eligible), verb, o.countedIn())
 }
 
 // NoteUnrecorded adds a note if fewer patients were recorded than the query is about.
