@@ -51,9 +51,9 @@ func (rs runs) assignEdges(e edges, secrets ...[]int8) {
 		sums[i] = make(raw, len(e[i]))
 	}
 	for i, r := range rs {
-		for secret, w := range r.windows {
-			if w != nil {
-				w.subtractEdges(sums[i], sums[i+1], secrets[secret])
+		for j, secret := range secrets {
+			if w := r.windows[j]; w != nil {
+				w.subtractEdges(sums[i], sums[i+1], secret)
 			}
 		}
 	}
