@@ -46,8 +46,7 @@
 //     feature, settings.authorise must reject the statistic in a QUERY, and State.checkPolicy in a
 //     POLICY. The same holds for a new parameter or limit of [ParseSpec]. TestLedgerLanguageIsFrozen
 //     in package config notices the change, but not a missing check of the feature. Write a test for
-//     both checks, and only then add the lines that it prints to its file. Queries pause during the
-//     update to a new version, until every verifier runs it.
+//     both checks, and only then add the lines that it prints to its file.
 //  7. Add an independent definition to definition_test.go, correct the number of specs in
 //     spec_test.go, and run go test ./stat ./config -update. Freeze its receipt with
 //     go test ./roles/querier -run TestEveryStatisticHasAFrozenReceipt -freeze.
@@ -55,7 +54,7 @@
 //
 // A statistic that needs a new sum is a much larger change. The sum must enter the store, the
 // commitment, and the epoch and answer circuits, which requires a new proof system and a new trusted
-// setup. "Two proof systems" in crypto/zk/DESIGN.md shows how rhythm was added.
+// setup. "Three proof systems" in crypto/zk/DESIGN.md shows how earlier sums were added.
 //
 // To add a value to an existing summary, extend computation.summary instead. If its sums are
 // already selected, only the querier changes. Its audit must still accept the frozen receipts,

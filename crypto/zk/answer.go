@@ -117,8 +117,8 @@ func (st AnswerStatement) check(sh shape) error {
 	if st.Sel&(selHistogram|selRhythm) != 0 && uint64(p)*(st.To-st.From) > maxHistogram {
 		return fmt.Errorf("histogram of %d patients over %d epochs could carry, at most %d together: %w", p, st.To-st.From, maxHistogram, ErrStatement)
 	}
-	if st.Sel&selAll != 0 && uint64(p)*(st.To-st.From) > MaxAllEpochs {
-		return fmt.Errorf("all intervals of %d patients over %d epochs could carry, at most %d together: %w", p, st.To-st.From, MaxAllEpochs, ErrStatement)
+	if st.Sel&selAll != 0 && uint64(p)*(st.To-st.From) > maxAllPatientEpochs {
+		return fmt.Errorf("all intervals of %d patients over %d epochs could carry, at most %d together: %w", p, st.To-st.From, maxAllPatientEpochs, ErrStatement)
 	}
 	if st.Sel&selFigures != 0 && len(slices.Compact(slices.Clone(st.Pseudonyms))) != p {
 		return fmt.Errorf("a patient in two slots would count twice: %w", ErrStatement)

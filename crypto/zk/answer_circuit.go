@@ -171,7 +171,7 @@ func (a *answerCircuit) tieCells(g gadgets, sel selection, values *[numValues]fr
 }
 
 // tieAllIntervals ties the sums of all intervals to the states. The statement bounds patients ×
-// epochs by MaxAllEpochs, so that no sum carries into the next.
+// epochs by maxAllPatientEpochs, so that no sum carries into the next.
 func (a *answerCircuit) tieAllIntervals(g gadgets, sel selection) {
 	packed := a.total(g, func(slot int) frontend.Variable { return g.Sub(a.Slots[slot].End.All, a.Slots[slot].Start.All) })
 	g.product("all intervals", sel[selAllBit], g.Sub(packed, a.limbs(g, momentsAt, numMoments*valueLimbs)), 0)

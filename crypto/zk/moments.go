@@ -20,9 +20,9 @@ const (
 	// maxEpochRR bounds the sum of an epoch's intervals, ms. The first may begin in the epoch before.
 	maxEpochRR = epochMillis - 1 + MaxRR + startSlack + maxDelta
 
-	// MaxAllEpochs bounds patients × epochs in an answer with the sums of all intervals, so that
-	// the largest of them, D2, cannot leave its slot.
-	MaxAllEpochs = (1<<momentSlot - 1) / (maxDiff * (2*maxEpochRR + MaxRR))
+	// maxAllPatientEpochs bounds patients × epochs in an answer with the sums of all intervals,
+	// so that the largest of them, D2, cannot leave its slot.
+	maxAllPatientEpochs = (1<<momentSlot - 1) / (maxDiff * (2*maxEpochRR + MaxRR))
 )
 
 func (m *Moments) fields() [numMoments]*uint64 {
@@ -80,7 +80,7 @@ func marginsOf(a arithmetic, added, accepted momentWires, rejected frontend.Vari
 		{"an added interval is in two pairs", a.Sub(a.Add(n, n, 1), m)},
 		{"each pair ends in an interval", a.Sub(a.Add(accepted.n, n), accepted.m, m)},
 		{"added differences are in range", a.Sub(a.Mul(maxDiff*maxDiff, m), d2)},
-		// A difference is at most the sum of its two intervals. MaxAllEpochs rests on this.
+		// A difference is at most the sum of its two intervals. maxAllPatientEpochs rests on this.
 		{"all differences fit into the epoch", a.Sub(a.Mul(maxDiff, a.Add(time, time, MaxRR)), accepted.d2, d2)},
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 
+	"statnet/stat"
 	"statnet/test/level"
 	"statnet/test/must"
 )
@@ -151,8 +152,9 @@ func TestAllIntervalsCannotCarry(t *testing.T) {
 	a.assign(st, w, w.M, c0, c1)
 	must.Equal(t, accepts(t, toyShape, st, a.complete(assigner{}, st.Sel)), true)
 
-	must.Equal(t, MaxAllEpochs, 164_511)
-	st.To = st.From + MaxAllEpochs/3
+	must.Equal(t, maxAllPatientEpochs, 164_511)
+	must.Equal(t, stat.MaxAllEpochs*MaxPatients <= maxAllPatientEpochs, true) // every window that the ledger allows
+	st.To = st.From + maxAllPatientEpochs/3
 	must.OK(t, st.check(toyShape))
 	st.To++
 	must.Is(t, st.check(toyShape), ErrStatement)

@@ -92,7 +92,7 @@ func testHistogramWindows(t *testing.T, sh shape) {
 // TestWindowsOfAllIntervals takes patients times epochs at the bound and above it.
 func TestWindowsOfAllIntervals(t *testing.T) {
 	st, _ := newSampler(toyShape, 42).someAnswer(t, MaxPatients, 1)
-	const most = MaxAllEpochs / MaxPatients
+	const most = maxAllPatientEpochs / MaxPatients
 	for _, tt := range []struct {
 		epochs, sel uint64
 		want        error

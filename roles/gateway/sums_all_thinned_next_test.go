@@ -13,19 +13,26 @@ import (
 	"statnet/test/must"
 )
 
+// addBigeminyAndNoise adds a pure bigeminy from the start of an epoch, and noise four epochs later. It
+// returns the end of the bigeminy.
+func addBigeminyAndNoise(b *store.PatientBatch, epoch int64, intervals int) (end int64) {
+	end = epoch * microsPerEpoch
+	for i := range intervals {
+		rr := int32(500 + i%2*700)
+		end += int64(rr) * 1000
+		b.Beats = append(b.Beats, ecg.Beat{At: end, RR: rr, Flags: ecg.Jump})
+	}
+	b.Beats = append(b.Beats, ecg.Beat{At: (epoch + 4) * microsPerEpoch, RR: 400, Flags: ecg.Quality})
+	return end
+}
+
 // The strap sends noise after a pure bigeminy, so the only row of the thinned hour lies behind her beats.
 // An audited query skips that row, and must not take its intervals for absent.
 func TestAllIntervalsOfAThinnedHourAreCountedOrDeclined(t *testing.T) {
 	const hour, intervals = (firstEpoch/12 + 2) * 12, 100
 	w := worldOfAll(t, 0)
 	b := store.PatientBatch{Until: (hour+12)*microsPerEpoch + microsPerSecond}
-	at := int64(hour * microsPerEpoch)
-	for i := range intervals {
-		rr := int32(500 + i%2*700)
-		at += int64(rr) * 1000
-		b.Beats = append(b.Beats, ecg.Beat{At: at, RR: rr, Flags: ecg.Jump})
-	}
-	b.Beats = append(b.Beats, ecg.Beat{At: (hour + 4) * microsPerEpoch, RR: 400, Flags: ecg.Quality})
+	at := addBigeminyAndNoise(&b, hour, intervals)
 	_, err := w.Store.Append(store.Batch{patient: b})
 	must.OK(t, err)
 	for more := true; more; {
@@ -51,13 +58,7 @@ func TestThinningDropsNoBigeminyFromAnAuditedWindow(t *testing.T) {
 		at += 800_000
 		b.Beats = append(b.Beats, ecg.Beat{At: at, RR: 800})
 	}
-	at = (hour + 12) * microsPerEpoch
-	for i := range intervals {
-		rr := int32(500 + i%2*700)
-		at += int64(rr) * 1000
-		b.Beats = append(b.Beats, ecg.Beat{At: at, RR: rr, Flags: ecg.Jump})
-	}
-	b.Beats = append(b.Beats, ecg.Beat{At: (hour + 16) * microsPerEpoch, RR: 400, Flags: ecg.Quality})
+	at = addBigeminyAndNoise(&b, hour+12, intervals)
 	_, err := w.Store.Append(store.Batch{patient: b})
 	must.OK(t, err)
 	readAfter := func(keep store.Keep) *contribution {
