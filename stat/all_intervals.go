@@ -1,7 +1,5 @@
 package stat
 
-import "math/big"
-
 // MaxAllEpochs is the longest window with the sums of all intervals: 35 days, for which a part still
 // holds 16 patients. A longer one would need smaller parts than the same query without these sums.
 const MaxAllEpochs = 35 * 24 * 3600 / EpochSeconds
@@ -58,12 +56,7 @@ func (r Result) PatientsOfValue() uint64 { return r.Patients.Count - r.OnlyInAll
 
 // Figures returns the sums with their variance and RMSSD. A figure whose divisor is 0 is absent.
 func (m Moments) Figures() *AllIntervals {
-	var variance *big.Rat
-	if m.N > 1 {
-		spread := new(big.Int).Mul(integer(m.N), integer(m.S2))
-		spread.Sub(spread, new(big.Int).Mul(integer(m.S1), integer(m.S1)))
-		variance = ratio(spread, new(big.Int).Mul(integer(m.N), integer(m.N-1)))
-	}
+	variance := sampleVariance(m.N, m.S1, m.S2)
 	return &AllIntervals{Count: m.N, Sum: m.S1, SumOfSquares: m.S2, Pairs: m.M, SquaredDifferences: m.D2,
 		Variance: decimal(variance), StdDev: root(variance), RMSSD: root(fraction(m.D2, m.M))}
 }

@@ -41,6 +41,9 @@ func (s *Sums) check() error {
 			return fmt.Errorf("%s: %w", r.text, ErrImpossible)
 		}
 	}
+	if s.Sel.Figures() {
+		return s.Figures.check(s.Patients)
+	}
 	if s.Sel.AllIntervals() {
 		if err := s.checkAll(); err != nil {
 			return err

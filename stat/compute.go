@@ -46,6 +46,9 @@ func (c computation) result() (Result, error) {
 		return Result{}, fmt.Errorf("compute %s of %s: opened %04x, needs %04x: %w", spec.Statistic, spec.Signal,
 			uint16(s.Sel), uint16(need), ErrNotOpened)
 	}
+	if spec.Statistic == Patients {
+		return c.perPatient(), nil
+	}
 	r := Result{Statistic: spec.Statistic, Signal: spec.Signal, Unit: c.unit(),
 		Beats: Cell{Count: s.N}, Patients: Cell{Count: c.patients},
 		ObservedSeconds: Cell{Count: s.OBS, Closed: spec.Closed}, RejectedBeats: Cell{Count: s.REJ, Closed: spec.Closed}}

@@ -29,6 +29,16 @@ func times(r *big.Rat, num, den int64) *big.Rat {
 	return new(big.Rat).Mul(r, big.NewRat(num, den))
 }
 
+// sampleVariance returns the variance of n values with the divisor n − 1, or nil below two values.
+func sampleVariance(n, sum, squares uint64) *big.Rat {
+	if n < 2 {
+		return nil
+	}
+	spread := new(big.Int).Mul(integer(n), integer(squares))
+	spread.Sub(spread, new(big.Int).Mul(integer(sum), integer(sum)))
+	return ratio(spread, new(big.Int).Mul(integer(n), integer(n-1)))
+}
+
 // decimal rounds r half away from zero.
 func decimal(r *big.Rat) Decimal {
 	if r == nil {

@@ -23,6 +23,11 @@ func (c computation) opened() Opened {
 			out = append(out, OpenedSum{Name: openedNames[j].name, Unit: openedNames[j].unit, Sum: *v})
 		}
 	}
+	if c.s.Sel.Figures() {
+		for _, x := range c.s.Figures.fields() {
+			out = append(out, OpenedSum{Name: x.name, Unit: x.unit, Sum: *x.sum})
+		}
+	}
 	merged := c.spec.Bins != 0 && c.spec.Bins != NumBins
 	if c.s.Sel.Histogram() && !(c.k > 1 && merged) {
 		out = append(out, OpenedSum{Name: "bins", Unit: "1", Bins: c.hideSmall(c.s.Bins[:])})

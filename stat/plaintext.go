@@ -12,6 +12,8 @@ import (
 //	             gateways value 0   value 1  value 18  all intervals  bin 0       bin 63
 //	                                                  77..83  …  238..244
 //	             of a profile                         cell 0     cell 23
+//	                                                  77..100
+//	             of the statistic patients            figures
 //
 // A value is four limbs of 12 bits, low first; a bin is two, a cell is seven.
 const (
@@ -69,6 +71,8 @@ type Sums struct {
 
 	All Moments // of all intervals
 
+	Figures FigureSums // of the statistic [Patients]
+
 	Cells [NumCells]CellSums // of a profile; N and S1 are the sums of the open ones
 
 	Sel Selection // the components that were decrypted; all others are zero
@@ -119,6 +123,11 @@ func Encode(patients []Totals, sel Selection) (Plaintext, error) {
 			if err := p.put(binsAt+binLimbs*k, binLimbs, n); err != nil {
 				return Plaintext{}, fmt.Errorf("encode bin %d: %w", k, err)
 			}
+		}
+	}
+	if sel.Figures() {
+		if err := p.putFigures(patients); err != nil {
+			return Plaintext{}, fmt.Errorf("encode the patients' figures: %w", err)
 		}
 	}
 	return p, nil
@@ -229,6 +238,9 @@ func Decode(coeffs []uint32, sel Selection) (Sums, error) {
 			*v = join(coeffs[momentsAt+valueLimbs*i:][:valueLimbs])
 		}
 	}
+	if sel.Figures() {
+		s.decodeFigures(coeffs)
+	}
 	s.decodeCells(coeffs)
 	if err := s.check(); err != nil {
 		return Sums{}, fmt.Errorf("decode sums: %w", err)
@@ -245,6 +257,8 @@ func limitOf(i int, sel Selection) uint32 {
 	case i == firstAt:
 		return MaxParts * MaxPatients // the only limb of value 0 that is ever used
 	case i > firstAt+valueLimbs-1 && i < firstAt+valueLimbs*numValues && sel.has((i-firstAt)/valueLimbs):
+		return limb
+	case i >= figuresAt && i < figuresEnd && sel.Figures():
 		return limb
 	case i >= momentsAt && i < binsAt && sel.AllIntervals():
 		return limb

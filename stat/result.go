@@ -90,6 +90,7 @@ type Result struct {
 	Sums         Opened        `json:"sums"`                 // the decrypted integers, to recompute Value from
 	Parts        *Parts        `json:"parts,omitempty"`
 	AllIntervals *AllIntervals `json:"all_intervals,omitempty"` // only with [Spec.All]
+	PerPatient   *PerPatient   `json:"per_patient,omitempty"`   // only of [Patients], which has no Value
 	Notes        []string      `json:"notes,omitempty"`         // caveats for the reader
 	Withheld     string        `json:"-"`                       // the one of Notes that [Result.ExplainUndivided] has added
 

@@ -49,6 +49,8 @@ const (
 	SelRhythm Selection = 1 << 16
 	// SelCellRhythm selects analysable and irregular epochs of the open cells.
 	SelCellRhythm Selection = 1 << 17
+	// SelFigures selects the sums of the patients' figures; see [FigureSums].
+	SelFigures Selection = 1 << 18
 	// SelAll selects the five sums of all intervals.
 	SelAll Selection = 1 << 19
 	// selCells is the bit of the first of a profile's cells: bit 20 + c opens cell c.
@@ -69,6 +71,9 @@ func (s Selection) Histogram() bool { return s&SelHistogram != 0 }
 
 // AllIntervals reports whether the sums of all intervals are selected.
 func (s Selection) AllIntervals() bool { return s&SelAll != 0 }
+
+// Figures reports whether the sums of the patients' figures are selected.
+func (s Selection) Figures() bool { return s&SelFigures != 0 }
 
 // NeedsBins reports whether an answer follows from the histogram, released or not: its
 // packed slots bound the window.
@@ -95,9 +100,15 @@ func (s Selection) Validate() error {
 		return fmt.Errorf("check selection %04x: cells that no profile has: %w", uint64(s), ErrSelection)
 	case s.Cells() != 0 && s&(1<<selCells-1)&^selProfile != 0:
 		return fmt.Errorf("check selection %04x: a total beside the cells: %w", uint64(s), ErrSelection)
+	case s.Figures() && s&^selWithFigures != 0:
+		return fmt.Errorf("check selection %04x: a pooled sum beside the patients' figures: %w", uint64(s), ErrSelection)
 	}
 	return nil
 }
+
+// selWithFigures holds the components of the statistic [Patients]. A pooled sum weights the patients
+// differently, so its difference from their figures could isolate one of them.
+const selWithFigures = SelFirstPart | selPatients | SelFigures
 
 // selProfile holds the components that may be released together with cells.
 const selProfile = SelFirstPart | SelCellRhythm | selPatients | 1<<valueOBS | 1<<valueREJ
@@ -184,6 +195,8 @@ func (spec Spec) components() Selection {
 		return s
 	case Arrhythmia:
 		return moments | selectValues(valueM, valueD2, valueNN50, valueNIRR) | rhythm
+	case Patients:
+		return selWithFigures
 	default: // Course has no sums
 		return 0
 	}

@@ -32,9 +32,11 @@ const (
 	Profile    Statistic = "profile"    // one to three days in cells of hours, RR only; see Cells
 	Series     Statistic = "series"     // mean and stddev of one hour; see Hours
 	Course     Statistic = "course"     // trend of named patients, by epoch, RR only; see PatientCourse
+	Patients   Statistic = "patients"   // figures across a cohort, each patient counted once, RR only; see PerPatient
 )
 
-// Statistics lists every statistic in the order of the documentation.
+// Statistics lists the statistics that defaults grant and suggest, in the order of the documentation.
+// It lacks [Patients], whose result excludes all others about the same time.
 func Statistics() []Statistic {
 	return []Statistic{Count, Sum, Mean, Variance, StdDev, RMSSD, PNN50, CV, Min, Max, Median, Quantile,
 		Histogram, Summary, Arrhythmia, Burden, Profile, Series, Course}
@@ -84,7 +86,7 @@ type Spec struct {
 var ErrSpec = errors.New("not a query that statnet answers")
 
 // rrOnly are defined on intervals: TF has no successive differences of rates.
-var rrOnly = []Statistic{RMSSD, PNN50, CV, Arrhythmia, Burden, Profile, Course}
+var rrOnly = []Statistic{RMSSD, PNN50, CV, Arrhythmia, Burden, Profile, Course, Patients}
 
 // Validate reports every problem of spec at once, each with a value that works.
 func (spec Spec) Validate() error {
@@ -95,7 +97,7 @@ func (spec Spec) Validate() error {
 		}
 	}
 	is := func(one ...Statistic) bool { return slices.Contains(one, spec.Statistic) }
-	refuse(!is(Statistics()...), "statistic %.40q: unknown; try mean", string(spec.Statistic))
+	refuse(!is(Statistics()...) && !is(Patients), "statistic %.40q: unknown; try mean", string(spec.Statistic))
 	refuse(spec.Signal != RR && spec.Signal != HR, "signal %.40q: must be rr or hr", string(spec.Signal))
 	refuse(spec.Signal == HR && is(rrOnly...), "signal hr: %s is defined on rr only", spec.Statistic)
 	refuse(is(Quantile) && (spec.QuantilePPM < 1 || spec.QuantilePPM > 999_999), "quantile %d ppm: must lie strictly between 0 and 1, e.g. 0.9", spec.QuantilePPM)
@@ -116,7 +118,7 @@ func (spec Spec) Validate() error {
 
 // NeedsRhythm reports whether spec needs the rhythm counts, which exist since protocol version 3.
 func (spec Spec) NeedsRhythm() bool {
-	return spec.Rhythm || slices.Contains([]Statistic{Burden, Profile, Course}, spec.Statistic)
+	return spec.Rhythm || slices.Contains([]Statistic{Burden, Profile, Course, Patients}, spec.Statistic)
 }
 
 // OffersAll reports whether spec may also select the sums of all intervals.
