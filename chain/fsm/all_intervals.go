@@ -44,15 +44,3 @@ func (g grant) checkAllGranted(spec stat.Spec) error {
 	}
 	return refuseByPolicy("P1", "the policy rule that grants %s does not also grant rmssd", spec.Statistic)
 }
-
-// forAllIntervals returns the settings of a node's own cluster.yaml, which have no protocol version,
-// with that of a query that has all=1. They could otherwise neither accept the parameter nor exempt an
-// individual-level query from [grant.checkAllGranted]. For any other query it returns cfg.
-func (cfg *settings) forAllIntervals(q *Query) *settings {
-	if spec, _ := stat.ParseSpec(q.Record.Statistic, q.Record.Params); !spec.All {
-		return cfg
-	}
-	versioned := *cfg
-	versioned.version = q.Protocol
-	return &versioned
-}

@@ -81,6 +81,9 @@ func (q *Query) LoadKnownAnswers(list []byte, known map[record.Hash]KnownAnswer)
 	if q.LatestTally() != nil && len(next.NotCounted()) > 0 {
 		return refuse(Malformed, "list: the query has a TALLY, although a gateway lacks the sums of all intervals")
 	}
+	if q.LatestTally() != nil && len(next.Incomplete()) > 0 {
+		return refuse(Malformed, "list: the query has a TALLY, although a gateway has not answered for all of its time")
+	}
 	if last := q.LatestTally(); last != nil && !last.matches(next.TallyBody(digest)) {
 		return refuse(Malformed, "list: has other patients than the TALLY of leaf %d", last.Leaf)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/stat"
 )
 
 // PolicyEntry identifies a policy document and the period in which it applies.
@@ -94,7 +95,7 @@ func (s *State) checkPolicy(index uint64, b *record.PolicyBody) (*config.Documen
 	if err != nil {
 		return nil, nil, err
 	}
-	return doc, next, s.checkFormerPatients(next)
+	return doc, next, cmp.Or(s.checkPatientsGranted(next.cluster.Policy), s.checkFormerPatients(next))
 }
 
 func formatUnix(s uint64) string { return time.Unix(int64(s), 0).UTC().Format(time.RFC3339) } // package record bounds s
@@ -105,7 +106,7 @@ func (s *State) Authorise(querier string, q *record.Query) (Plan, error) {
 	if p := s.d.Policy; p.To != 0 && s.d.LedgerMS >= p.To*1000 {
 		return Plan{}, refuseByPolicy("P1", "the policy of leaf %d ended at %s", p.Leaf, formatUnix(p.To))
 	}
-	if err := s.checkAllCounted(q); err != nil {
+	if err := cmp.Or(s.checkAllCounted(q), s.checkPatientsProvable(q)); err != nil {
 		return Plan{}, err
 	}
 	if err := errors.Join(s.checkRhythmProvable(q), s.checkHourlyEdges(q), s.checkCourseAge(q), s.checkWindowProvable(q)); err != nil {
@@ -138,7 +139,7 @@ func (q *Query) PlanFor(own *config.Cluster) (Plan, error) {
 	if cfg.cluster != own {
 		cfg = newSettings(own, nil)
 	}
-	mine, err := cfg.forAllIntervals(q).authorise(q.Querier, q.Record, nil)
+	mine, err := cfg.withVersionFor(q).authorise(q.Querier, q.Record, nil)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -147,4 +148,16 @@ func (q *Query) PlanFor(own *config.Cluster) (Plan, error) {
 	plan.MaxRepeats = min(plan.MaxRepeats, mine.MaxRepeats)
 	plan.Budget = min(plan.Budget, mine.Budget)
 	return plan, nil
+}
+
+// withVersionFor returns the settings of a node's own cluster.yaml, which have no protocol version, with
+// that of a query that has all=1 or the statistic patients. They could otherwise neither accept such a query
+// nor see that it is individual-level. For any other query it returns cfg.
+func (cfg *settings) withVersionFor(q *Query) *settings {
+	if spec, _ := stat.ParseSpec(q.Record.Statistic, q.Record.Params); !spec.All && !CountsPatients(q.Record) {
+		return cfg
+	}
+	versioned := *cfg
+	versioned.version = q.Protocol
+	return &versioned
 }

@@ -194,10 +194,10 @@ func (cfg *settings) proofLimits(epochs uint64, histogram bool) (patients int, e
 func (s *State) AllFrom() uint64 { return s.d.AllFrom }
 
 // CountsAll reports whether the protocol version and the proof keys cover the sums of all intervals.
-func (s *State) CountsAll() bool {
-	hasOlderKeys := s.Proofs() && s.ProofSystem() != record.ProofAllIntervals
-	return s.Has(AllIntervals) && !hasOlderKeys
-}
+func (s *State) CountsAll() bool { return s.Has(AllIntervals) && !s.hasOlderKeys() }
+
+// hasOlderKeys reports whether the cluster proves with one of the first two proof systems.
+func (s *State) hasOlderKeys() bool { return s.Proofs() && s.ProofSystem() != record.ProofAllIntervals }
 
 // updateAllFrom follows a ROSTER, and moves [State.AllFrom] to the next epoch if [State.CountsAll]
 // has become true with it. That is the upgrade of a cluster without proofs, or the replacement of

@@ -73,6 +73,8 @@ const (
 	// AllIntervals means that a variance may also select the sums of all intervals, and that a trend's
 	// states have room for them.
 	AllIntervals Feature = 8
+	// PatientFigures means that a policy may grant the statistic patients, and that a query may name it.
+	PatientFigures Feature = 8
 	// ThirdProofSystem means that a ROSTER may activate keys of [record.ProofAllIntervals].
 	ThirdProofSystem Feature = 8
 )
