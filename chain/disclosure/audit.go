@@ -1,6 +1,7 @@
 package disclosure
 
 import (
+	"cmp"
 	"math/bits"
 
 	"statnet/chain/fsm"
@@ -54,6 +55,9 @@ func (a *audit) audiences(h *History) []Audience {
 // plan returns a copy of the query with its gaps, its closed cells and the release of its squares
 // decided. unresponsive holds the segments whose gateways did not answer the first attempt.
 func (a *audit) plan(unresponsive Sum) *Planned {
+	if fsm.CountsPatients(a.query.Record) {
+		return a.planWhole()
+	}
 	q := *a.query.Record
 	all, want := a.possible, Sum{}
 	p := &Planned{Query: &q, isolated: a.countIsolated()}
@@ -75,9 +79,14 @@ func (a *audit) plan(unresponsive Sum) *Planned {
 	spec.Undivided = spec.Undivided || releasesSquares(&q) && !a.mayReleaseSquares(&q, want)
 	q.Params = spec.Params()
 	if p.Left < p.Wanted && a.query.Audited() {
-		p.Near = nearestReleased(a.state, &q, all)
+		p.Near = a.nearest(all)
 	}
 	return p
+}
+
+// nearest returns the earlier result that explains best why the query may not have all of s.
+func (a *audit) nearest(s Sum) record.Hash {
+	return cmp.Or(a.history.exclusiveWithTimeOf(s), nearestReleased(a.state, a.query.Record, s))
 }
 
 // countIsolated returns the number of patients that the querier may not query by name if the cohort
@@ -96,6 +105,7 @@ func (a *audit) countIsolated() int {
 
 // releasable returns the part of a sum that may be released and that gateways can compute.
 func (a *audit) releasable(want Sum) Sum {
+	want = a.history.withoutExclusive(want)
 	for to := a.audiences(a.history); ; {
 		planned := Plan(want, to)
 		if want = a.dropPartialHours(planned); want.Epochs() == planned.Epochs() {
@@ -139,7 +149,7 @@ func (a *audit) releasableWhole(sums []Sum) []bool {
 		h = h.clone(a.query.Querier)
 	}
 	for i, sum := range sums {
-		out[i] = len(sum) == 0 || len(sum) >= int(a.query.Minimum) && Plan(sum, a.audiences(h)).Epochs() == sum.Epochs()
+		out[i] = len(sum) == 0 || len(sum) >= int(a.query.Minimum) && Plan(h.withoutExclusive(sum), a.audiences(h)).Epochs() == sum.Epochs()
 		if out[i] && tentative {
 			h.AddResult(a.query.Querier, sum, false)
 		}

@@ -137,6 +137,10 @@ func (x *Planner) addToHistory(s *fsm.State, h *History, q *fsm.Query) error {
 		h.addBlindResult(q.Querier, blindResult{covered: all, squares: releasesSquares(q.Record)}, windowsOf(q.Record))
 		return nil
 	}
+	if fsm.CountsPatients(q.Record) {
+		h.addExclusive(q.Querier, exclusiveResult{q.ID, epochsOf(q.Record.Window()), all})
+		return nil
+	}
 	for _, w := range windowsOf(q.Record) {
 		h.AddResult(q.Querier, all.within(w), releasesSquares(q.Record))
 	}

@@ -16,6 +16,8 @@ type Planned struct {
 	Wanted, Left int
 	Near         record.Hash // if anything is suppressed: the released query closest to this one
 
+	refusal *fsm.Refusal // against a result of the statistic patients, which needs none of the counts below
+
 	isolated          int // patients that the querier may not query by name, if they are 1 to k-1
 	retainedPatients  int // patients in the result
 	availablePatients int // patients with heartbeats whose gateways respond
@@ -120,6 +122,8 @@ func unresponsiveSegments(attempt *fsm.Query) Sum {
 func (p *Planned) checkRemainingData(minimum int) error {
 	tooLittle := p.retainedPatients < minimum || 2*p.Left < p.availableEpochs
 	switch {
+	case p.refusal != nil:
+		return p.refusal
 	case p.isolated > 0:
 		return &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P3", Text: fmt.Sprintf("the result would isolate the %d patients that the querier may not query by name: query the others by name", p.isolated)}
 	case p.availablePatients == 0: // let the gateways report that there is no data
@@ -165,13 +169,17 @@ func (x *Planner) MayDecrypt(s *fsm.State, q, first *fsm.Query) (near record.Has
 	if err != nil {
 		return near, false, err
 	}
+	if fsm.CountsPatients(q.Record) {
+		against := a.obstacleTo(all)
+		return against.near, against.refusal == nil, nil
+	}
 	var sums []Sum
 	for _, w := range windowsOf(q.Record) {
 		sums = append(sums, all.within(w))
 	}
 	ok = !slices.Contains(a.releasableWhole(sums), false) && (!releasesSquares(q.Record) || a.mayReleaseSquares(q.Record, all))
 	if !ok && q.Audited() {
-		near = nearestReleased(s, q.Record, all)
+		near = a.nearest(all)
 	}
 	return near, ok, nil
 }
