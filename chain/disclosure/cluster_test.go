@@ -160,6 +160,12 @@ func (c *cluster) answer(q, first *fsm.Query, gateways ...string) *fsm.Query {
 	if !c.asPlanned(q, first) {
 		c.T.Errorf("another verifier plans query %x otherwise", q.ID[:4])
 	}
+	return c.decide(q, first, gateways...)
+}
+
+// decide is [cluster.answer] without the check of the plan.
+func (c *cluster) decide(q, first *fsm.Query, gateways ...string) *fsm.Query {
+	c.T.Helper()
 	list := c.Replies(q.ID, gateways...)
 	c.lists[sha256.Sum256(list)] = list
 	q = c.Taken(q.ID, list)
