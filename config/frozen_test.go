@@ -250,7 +250,7 @@ func listStatistics() (lines []string) {
 			}
 		}
 	}
-	for _, name := range append(stat.Statistics(), "", "Mean", "MEAN", "mean ", "avg", "average", "sdnn", "trend", "ecg") {
+	for _, name := range append(stat.Statistics(), stat.Patients, "", "Mean", "MEAN", "mean ", "avg", "average", "sdnn", "trend", "ecg") {
 		accepted := slices.DeleteFunc(slices.Clone(texts), func(text string) bool {
 			_, err := stat.ParseSpec(string(name), []byte(text))
 			return err != nil

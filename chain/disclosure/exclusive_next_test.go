@@ -215,6 +215,18 @@ func TestOfTwoOpenQueriesOnlyOneGetsThePatients(t *testing.T) {
 	})
 }
 
+// While a query is open, later ones are audited against a copy of the history.
+func TestACopyOfTheHistoryKeepsTheResultsOfPatients(t *testing.T) {
+	c := newStudy(t, true, "", func(int) []int { return []int{3, 2} })
+	c.askHonestly(studyQuery{doctor, perPatient(), "ten", 3, 2})
+	_, err := c.register(doctor, c.recordOf(studyQuery{doctor, mean(), "b", 3, 2}), nil)
+	must.OK(t, err)
+	_, refusal := c.askHonestly(studyQuery{colleague, mean(), "b", 2, 1})
+	must.Equal(t, refusal, "")
+	_, refusal = c.askHonestly(studyQuery{doctor, perPatient(), "eleven", 2, 1})
+	must.Contains(t, refusal, "a patient is in only one result")
+}
+
 func TestAResultOfPatientsNeedsCover(t *testing.T) {
 	const namesThree = ", {querier: dr-a, statistics: [mean], signals: [rr], patients: [p-0001, p-0002, p-0003], min_cohort: 3, purpose: clinical}"
 	allDay := []int{9, 8, 7, 6, 5, 4, 3, 2}
