@@ -11,7 +11,7 @@ import (
 // combination of its lists, and the rules of one querier add up.
 type Rule struct {
 	Querier    string          `yaml:"querier" required:"true" example:"dr-a" doc:"the querier that the rule applies to"`
-	Statistics []string        `yaml:"statistics" required:"true" enum:"count|sum|mean|variance|stddev|rmssd|pnn50|cv|min|max|median|quantile|histogram|summary|arrhythmia|burden|profile|series|course|ecg" next:"patients" example:"[mean, variance]" doc:"allowed statistics; course (the patient trend) is for named patients only, and also reveals their totals since the stay began; ecg adds 30 s strips to it"`
+	Statistics []string        `yaml:"statistics" required:"true" enum:"count|sum|mean|variance|stddev|rmssd|pnn50|cv|min|max|median|quantile|histogram|summary|arrhythmia|burden|profile|series|course|ecg" next:"patients" example:"[mean, variance]" doc:"allowed statistics; course (the patient trend) is for named patients only, and also reveals their totals since the stay began; ecg adds 30 s strips to it; patients counts each patient of a cohort once, and for research excludes pooled statistics of the same patients"`
 	Signals    []string        `yaml:"signals" required:"true" enum:"rr|hr" example:"[rr, hr]" doc:"allowed signals: rr in ms, hr in 1/min"`
 	Cohorts    []string        `yaml:"cohorts" example:"[ward-a]" doc:"allowed cohorts; the first one is the default for a query that names none"`
 	Patients   []string        `yaml:"patients" example:"[p-0001]" doc:"patients whom this querier treats and may query by name; only with purpose clinical. Disclosure control does not restrict a query about a cohort whose patients are all named here"`

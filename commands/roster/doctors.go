@@ -10,6 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/roles/node/health"
 	"statnet/stat"
 )
 
@@ -36,11 +37,12 @@ func grantDoctors(s *fsm.State, next *config.Cluster, doctors, patients []string
 }
 
 // addFirstRule adds a rule for a querier who treats nobody. It has only the statistics and signals of her remaining
-// rules, such as those about former patients, and never the ECG. Without such rules it has the defaults.
+// rules, such as those about former patients, and never the ECG or the statistic patients. Without such rules it
+// has the defaults.
 func addFirstRule(c *config.Cluster, g grant) {
 	remaining := c.Rules(g.Querier)
 	for _, r := range remaining {
-		g.Statistics, g.Signals = union(g.Statistics, r.Statistics), union(g.Signals, r.Signals)
+		g.Statistics, g.Signals = union(g.Statistics, without(r.Statistics, []string{config.PerPatient})), union(g.Signals, r.Signals)
 	}
 	if slices.Contains(g.Statistics, config.ECG) {
 		g.Statistics = union(without(g.Statistics, []string{config.ECG}), []string{string(stat.Course)})
@@ -87,13 +89,13 @@ func keepIndividualLevel(now, next *config.Cluster, doctor, patient string) {
 			continue
 		}
 		before := common(h.Patients, heldPatients(now))
-		for _, spec := range cohortQueries() {
-			if unnamed, allowed := unnamedIn(now.Rules(doctor), spec, id, before); !allowed || len(unnamed) > 0 {
+		for _, spec := range health.CohortQueries() {
+			if unnamed, allowed := health.UnnamedIn(now.Rules(doctor), spec, id, before); !allowed || len(unnamed) > 0 {
 				continue
 			}
 			for _, r := range clinicalRules(next, doctor) {
-				unnamed, _ := unnamedIn(next.Rules(doctor), spec, id, []string{patient})
-				if len(unnamed) > 0 && allowsClinical(*r, spec) && len(common(r.Patients, before)) > 0 {
+				unnamed, _ := health.UnnamedIn(next.Rules(doctor), spec, id, []string{patient})
+				if len(unnamed) > 0 && health.AllowsClinical(*r, spec) && len(common(r.Patients, before)) > 0 {
 					r.Patients = union(r.Patients, unnamed)
 				}
 			}

@@ -24,6 +24,14 @@ var allSignals = []string{string(stat.RR), string(stat.HR)}
 // its flag is absent.
 type grant config.Rule
 
+// grantableStatistics lists the statistics that a rule may have, including those that no default grants.
+func grantableStatistics() []string {
+	if fsm.PatientFigures.IsKnown() {
+		return append(config.Statistics(), config.ECG, config.PerPatient)
+	}
+	return append(config.Statistics(), config.ECG)
+}
+
 // check refuses cohorts, statistics, signals and purposes that the policy does not know.
 func (g grant) check(c *config.Cluster) error {
 	if unknown := without(g.Cohorts, cohortIDs(c)); len(unknown) > 0 {
@@ -33,7 +41,7 @@ func (g grant) check(c *config.Cluster) error {
 		flag         string
 		given, known []string
 	}{
-		{"--stat", g.Statistics, append(config.Statistics(), config.ECG)},
+		{"--stat", g.Statistics, grantableStatistics()},
 		{"--signal", g.Signals, allSignals},
 		{"--purpose", []string{cmp.Or(g.Purpose, clinical)}, []string{clinical, research}},
 	} {
@@ -86,8 +94,8 @@ func firstRule(rules []config.Rule, matches func(config.Rule) bool, otherwise co
 // grantRights returns the amendment that adds rights to a querier's. With byName the querier may
 // also query the cohorts' current patients by name.
 func grantRights(g grant, byName bool) amendment {
-	edit := func(_ *fsm.State, c *config.Cluster, _ time.Time) error {
-		if err := cmp.Or(checkQuerier(c, "QUERIER", g.Querier), g.check(c)); err != nil {
+	edit := func(s *fsm.State, c *config.Cluster, _ time.Time) error {
+		if err := cmp.Or(checkQuerier(c, "QUERIER", g.Querier), g.check(c), g.checkKnownToLedger(s)); err != nil {
 			return err
 		}
 		if unknown := without(g.Patients, patientIDs(c)); len(unknown) > 0 {
@@ -102,8 +110,9 @@ func grantRights(g grant, byName bool) amendment {
 				wanted.Patients = union(wanted.Patients, h.Patients)
 			}
 		}
-		c.Policy = addRule(c.Policy, wanted.withDefaults(c.Rules(g.Querier)), g.setsLimits())
-		return nil
+		before := *c
+		c.Policy = addRule(slices.Clone(c.Policy), wanted.withDefaults(c.Rules(g.Querier)), g.setsLimits())
+		return checkGrantAddsNoConflict(&before, c)
 	}
 	return amendment{name: "grant-" + g.Querier, edit: edit, querier: g.Querier, done: g.Querier + " has these rights"}
 }
@@ -222,7 +231,7 @@ func (g grant) revoked(c *config.Cluster, purpose string) config.Rule {
 	r := config.Rule(g)
 	r.Purpose = purpose
 	if len(r.Statistics) == 0 {
-		r.Statistics = config.Statistics()
+		r.Statistics = grantableStatistics()
 	}
 	if slices.Contains(r.Statistics, string(stat.Course)) { // gateways would go on storing strips that no query can reach
 		r.Statistics = union(r.Statistics, []string{config.ECG})

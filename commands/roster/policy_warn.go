@@ -8,7 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/stat"
+	"statnet/roles/node/health"
 )
 
 // Purposes of a rule.
@@ -40,7 +40,7 @@ func warnings(s *fsm.State, next *config.Cluster) []string {
 			out = slices.Concat(out, admissionWarnings(now, next, t.patient), watchWarnings(next, t.patient))
 		}
 	}
-	return slices.Concat(out, weakerRuleWarnings(now, next), loanWarnings(now, next), removedCohortWarnings(now, next), departureWarnings(s, next), formerWarnings(s, next), disclosureWarnings(s, next))
+	return slices.Concat(out, weakerRuleWarnings(now, next), perPatientWarnings(now, next), loanWarnings(now, next), removedCohortWarnings(now, next), departureWarnings(s, next), formerWarnings(s, next), disclosureWarnings(s, next))
 }
 
 // heldPatients returns the patients for whom a gateway in the roster answers.
@@ -151,9 +151,9 @@ func newlyLeftOut(s *fsm.State, next *config.Cluster, querier string, old, h con
 	leftOut := func(c *config.Cluster, members []string) (out []string) {
 		rules, present := c.Rules(querier), common(members, answeredPatients(s, c))
 		readable := withFormerAsNamed(rules, ledgerTime(s))
-		for _, spec := range cohortQueries() {
-			if unnamed, allowed := unnamedIn(rules, spec, h.ID, present); allowed && len(unnamed) == 0 {
-				unnamed, _ = unnamedIn(readable, spec, h.ID, without(recent, members))
+		for _, spec := range health.CohortQueries() {
+			if unnamed, allowed := health.UnnamedIn(rules, spec, h.ID, present); allowed && len(unnamed) == 0 {
+				unnamed, _ = health.UnnamedIn(readable, spec, h.ID, without(recent, members))
 				out = union(out, unnamed)
 			}
 		}
@@ -181,45 +181,10 @@ func withFormerAsNamed(rules []config.Rule, now time.Time) []config.Rule {
 // querier's old rules to be audited under the next ones. before and after are the cohort's
 // patients.
 func newlyUnnamed(old, next []config.Rule, cohort string, before, after []string) (out []string) {
-	for _, spec := range cohortQueries() {
-		if unnamed, allowed := unnamedIn(old, spec, cohort, before); allowed && len(unnamed) == 0 {
-			unnamed, _ = unnamedIn(next, spec, cohort, after)
+	for _, spec := range health.CohortQueries() {
+		if unnamed, allowed := health.UnnamedIn(old, spec, cohort, before); allowed && len(unnamed) == 0 {
+			unnamed, _ = health.UnnamedIn(next, spec, cohort, after)
 			out = union(out, unnamed)
-		}
-	}
-	return out
-}
-
-// unnamedIn reports whether rules allow a clinical query about a cohort, and returns those of its
-// patients about whom they do not allow the same by name, for every window. Without any, the
-// ledger marks the query as individual-level.
-func unnamedIn(rules []config.Rule, spec stat.Spec, cohort string, patients []string) (unnamed []string, allowed bool) {
-	i := slices.IndexFunc(rules, func(r config.Rule) bool { return allowsClinical(r, spec) && slices.Contains(r.Cohorts, cohort) })
-	if i < 0 {
-		return nil, false
-	}
-	for _, r := range rules {
-		if allowsClinical(r, spec) && rules[i].Grain%r.Grain == 0 {
-			patients = without(patients, r.Patients)
-		}
-	}
-	return patients, true
-}
-
-func allowsClinical(r config.Rule, spec stat.Spec) bool {
-	return r.Purpose == clinical && fsm.Covers(r, spec) && slices.Contains(r.Signals, string(spec.Signal))
-}
-
-// cohortQueries lists the kinds of cohort query that rules can tell apart.
-func cohortQueries() (out []stat.Spec) {
-	for _, statistic := range stat.Statistics() {
-		for _, signal := range []stat.Signal{stat.RR, stat.HR} {
-			if statistic != stat.Course {
-				out = append(out, stat.Spec{Statistic: statistic, Signal: signal})
-			}
-			if statistic == stat.Summary || statistic == stat.Profile {
-				out = append(out, stat.Spec{Statistic: statistic, Signal: signal, Rhythm: true})
-			}
 		}
 	}
 	return out

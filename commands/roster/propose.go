@@ -28,6 +28,9 @@ func propose(ctx context.Context, l *ledger, file string, make func(*fsm.State) 
 		if err != nil {
 			return err
 		}
+		if err := b.checkAddsNoConflict(s); err != nil {
+			return err
+		}
 		out = b.outcome(file)
 		out.Changes = b.changes(s)
 		_, out.Needed = b.approvers(s)

@@ -39,10 +39,23 @@ func summariseRights(querier string, old, next *config.Cluster, now time.Time) (
 			sentences = append(sentences, querier+" gains "+gained)
 		}
 	}
+	if len(without(studiedCohorts(next, querier), studiedCohorts(old, querier))) > 0 {
+		sentences = append(sentences, "one result of the statistic patients uses up its patients for any other such result, and its time for every audited pooled result")
+	}
 	if len(sentences) == 0 {
 		return []string{querier + " neither gains nor loses a right; only the rules or their limits change"}
 	}
 	return sentences
+}
+
+// studiedCohorts returns the cohorts on which a querier has the statistic patients for research.
+func studiedCohorts(c *config.Cluster, querier string) (cohorts []string) {
+	for _, r := range c.Rules(querier) {
+		if r.Purpose == research && slices.Contains(r.Statistics, config.PerPatient) {
+			cohorts = union(cohorts, r.Cohorts)
+		}
+	}
+	return cohorts
 }
 
 // describeSurplus returns phrases for what the rules allow and the others do not, such as "the ECG of p-1 and p-2".
@@ -126,9 +139,12 @@ func isListed(r config.Rule, s subject, now time.Time) bool {
 // nameStatistics returns words for some statistics, such as "mean, the trend and the ECG".
 func nameStatistics(statistics []string) string {
 	course := string(stat.Course)
-	words := without(statistics, []string{course, config.ECG})
+	words := without(statistics, []string{course, config.ECG, config.PerPatient})
 	if includes(words, without(config.Statistics(), []string{course})) {
 		words = []string{"all statistics"}
+	}
+	if slices.Contains(statistics, config.PerPatient) {
+		words = append(words, "the statistic patients")
 	}
 	if slices.Contains(statistics, course) {
 		words = append(words, "the trend")

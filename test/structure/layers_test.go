@@ -97,8 +97,8 @@ var layers = []struct {
 	{"roles/node/proofkeys", []string{"chain/record", "crypto/zk", "internal/disk"}},
 	// A node's part in a ceremony rests on an opened node.
 	{"roles/node/contributor", []string{"config", "crypto/zk/...", "chain/...", "wire", "internal/...", "roles/node/..."}},
-	// The verdict on a ward's health rests on an opened node.
-	{"roles/node/health", []string{"config", "crypto/pki", "chain/...", "wire", "internal/...", "roles/node/..."}},
+	// The verdict on a ward's health rests on an opened node. That on a policy needs the statistics.
+	{"roles/node/health", []string{"stat", "config", "crypto/pki", "chain/...", "wire", "internal/...", "roles/node/..."}},
 	// Every process loads its identity, roster and connections before it takes a role.
 	{"roles/node", []string{"config", "crypto/...", "chain/...", "wire", "internal/...", "roles/node/..."}},
 
