@@ -1,6 +1,7 @@
 package up
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -53,7 +54,7 @@ func found(ctx context.Context, o options, c *console) error {
 	if err != nil {
 		return err
 	}
-	if err := checkKeyFolder(o.keysTo, plan.Ward); err != nil {
+	if err := cmp.Or(health.CheckWardPolicy(o.file, plan.Ward), checkKeyFolder(o.keysTo, plan.Ward)); err != nil {
 		return err
 	}
 	if _, isNeeded := health.FirstRule(plan.Ward); isNeeded {

@@ -23,6 +23,7 @@ func FoundedQueries(w *config.Ward, c *config.Cluster, querier string, created t
 func (w *ward) foundedQueries(state *fsm.State, created time.Time) (queries map[string][]query, cautions []string) {
 	c, erased := state.Cluster(), erasedPatients(state, w.folders())
 	queries = map[string][]query{}
+	var all []query
 	for _, id := range c.MemberIDs(config.RoleQuerier) {
 		for _, q := range firstQueries(w.Ward, c, id, created) {
 			if q.window.Empty() { // it ends now, and so has the present members
@@ -37,11 +38,13 @@ func (w *ward) foundedQueries(state *fsm.State, created time.Time) (queries map[
 				queries[id] = append(queries[id], q)
 			}
 		}
+		all = append(all, queries[id]...)
 	}
-	return queries, cautions
+	return queries, append(cautions, sharedPatientCautions(all)...)
 }
 
-// firstQueries returns one query for each cohort that a querier may query, or else one of a patient.
+// firstQueries returns one pooled query and one of the statistic patients for each cohort, as far as a
+// querier may run them, or else one of a patient.
 func firstQueries(w *config.Ward, c *config.Cluster, querier string, created time.Time) (queries []query) {
 	rules := c.Rules(querier)
 	for _, cohort := range c.Cohorts {
@@ -49,6 +52,7 @@ func firstQueries(w *config.Ward, c *config.Cluster, querier string, created tim
 			queries = append(queries, q)
 		}
 	}
+	queries = append(queries, foundedPatientsQueries(w, c, rules)...)
 	if q, ok := lastDayQuery(rules); ok && len(queries) == 0 {
 		queries = append(queries, q)
 	}

@@ -92,6 +92,8 @@ func (q query) command(rules []config.Rule) string {
 	}
 	namesOthers := func(r config.Rule) bool { return len(without(r.Patients, q.patients)) > 0 }
 	switch {
+	case q.countsPatients():
+		text += " --cohort " + q.cohort
 	case q.cohort != "" && len(cohortsOf(rules)) == 1:
 	case q.cohort != "":
 		text += " --cohort " + q.cohort
@@ -114,9 +116,11 @@ func (q query) command(rules []config.Rule) string {
 func (q query) grain() uint64 { return uint64(q.rule.Grain.Std() / time.Second) }
 
 // needsAllPatients reports whether the query should be refused while a patient is missing. For
-// research, disclosure control would refuse the whole result after a partial one.
+// research, disclosure control would refuse the whole result after a partial one. The statistic patients
+// would by default also require the members who have no recording.
 func (q query) needsAllPatients() bool {
-	return q.rule.Purpose == "research" && q.cohort != "" && q.size > 0
+	needsAll := q.rule.Purpose == "research" || q.countsPatients()
+	return needsAll && q.cohort != "" && q.size > 0
 }
 
 // study finds the queries that have every heartbeat of a research cluster's recordings.
@@ -128,7 +132,8 @@ type study struct {
 	now        uint64 // Unix seconds
 }
 
-// queriesOf returns the trends and then the sums that a querier with these rules may run.
+// queriesOf returns the trends, the sums and the queries of the statistic patients that
+// a querier with these rules may run.
 func (s study) queriesOf(rules []config.Rule) []query {
 	var sums []query
 	left := s.datedPatients()
@@ -147,7 +152,7 @@ func (s study) queriesOf(rules []config.Rule) []query {
 			trends = append(trends, q)
 		}
 	}
-	return append(trends, sums...)
+	return slices.Concat(trends, sums, s.patientsQueries(rules))
 }
 
 // datedPatients returns the patients whose recording has a known start, the earliest first.
@@ -320,11 +325,14 @@ func (s study) cautions(queries []query) (lines []string) {
 	for _, q := range queries {
 		whole := q.window.To + queryLag
 		line := fmt.Sprintf("Until %s, a query of %s lacks the newest heartbeats, because its window has not ended.", formatUnix(whole), q.rule.Querier)
+		if q.usesUpPatients() {
+			line = fmt.Sprintf("Wait until %s with --stat patients, because its window has not ended, and a patient is in only one such result.", formatUnix(whole))
+		}
 		if whole > s.now && !slices.Contains(lines, line) {
 			lines = append(lines, line)
 		}
 	}
-	return lines
+	return append(lines, sharedPatientCautions(queries)...)
 }
 
 // isCutByProofs reports whether a recording begins before the cluster's proofs, or before the first
