@@ -10,7 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/roles/node/health"
+	"statnet/roles/node/grants"
 	"statnet/stat"
 )
 
@@ -89,13 +89,13 @@ func keepIndividualLevel(now, next *config.Cluster, doctor, patient string) {
 			continue
 		}
 		before := common(h.Patients, heldPatients(now))
-		for _, spec := range health.CohortQueries() {
-			if unnamed, allowed := health.UnnamedIn(now.Rules(doctor), spec, id, before); !allowed || len(unnamed) > 0 {
+		for _, spec := range grants.CohortQueries() {
+			if unnamed, allowed := grants.UnnamedIn(now.Rules(doctor), spec, id, before); !allowed || len(unnamed) > 0 {
 				continue
 			}
 			for _, r := range clinicalRules(next, doctor) {
-				unnamed, _ := health.UnnamedIn(next.Rules(doctor), spec, id, []string{patient})
-				if len(unnamed) > 0 && health.AllowsClinical(*r, spec) && len(common(r.Patients, before)) > 0 {
+				unnamed, _ := grants.UnnamedIn(next.Rules(doctor), spec, id, []string{patient})
+				if len(unnamed) > 0 && grants.AllowsClinical(*r, spec) && len(common(r.Patients, before)) > 0 {
 					r.Patients = union(r.Patients, unnamed)
 				}
 			}

@@ -8,7 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/roles/node/health"
+	"statnet/roles/node/grants"
 )
 
 // This file holds what the commands refuse, and warn of, about grants of the statistic patients.
@@ -23,14 +23,14 @@ func (g grant) checkKnownToLedger(s *fsm.State) error {
 		Next:  "statnet status names the nodes to update; then repeat the command"}
 }
 
-// checkGrantAddsNoConflict refuses a grant that adds a [health.Conflict] to the policy of before.
+// checkGrantAddsNoConflict refuses a grant that adds a [grants.Conflict] to the policy of before.
 func checkGrantAddsNoConflict(before, next *config.Cluster) error {
-	conflicts := health.AddedConflicts(before, next)
+	conflicts := grants.AddedConflicts(before, next)
 	if len(conflicts) == 0 {
 		return nil
 	}
 	// inForce returns the statistics of g that the querier has without this grant.
-	inForce := func(g health.CohortGrant) (statistics []string) {
+	inForce := func(g grants.CohortGrant) (statistics []string) {
 		for _, r := range before.Rules(g.Querier) {
 			if r.Purpose == g.Purpose && slices.Contains(r.Cohorts, g.Cohort) {
 				statistics = union(statistics, common(g.Statistics, r.Statistics))
@@ -38,7 +38,7 @@ func checkGrantAddsNoConflict(before, next *config.Cluster) error {
 		}
 		return statistics
 	}
-	drop := func(g health.CohortGrant) string {
+	drop := func(g grants.CohortGrant) string {
 		var steps []string
 		if old := inForce(g); len(old) > 0 {
 			steps = append(steps, fmt.Sprintf("statnet policy revoke %s --cohort %s --purpose %s --stat %s", g.Querier, g.Cohort, g.Purpose, strings.Join(old, ",")))
@@ -48,13 +48,13 @@ func checkGrantAddsNoConflict(before, next *config.Cluster) error {
 		}
 		return strings.Join(steps, "; and ")
 	}
-	name := func(g health.CohortGrant) string {
+	name := func(g grants.CohortGrant) string {
 		return fmt.Sprintf("statnet policy grant %s --cohort %s --by-name --stat %s", g.Querier, g.Cohort, strings.Join(g.Statistics, ","))
 	}
-	return health.Remedies{Drop: drop, Name: name}.Refuse(cli.Refused, "with this grant, the policy", conflicts)
+	return grants.Remedies{Drop: drop, Name: name}.Refuse(cli.Refused, "with this grant, the policy", conflicts)
 }
 
-// checkAddsNoConflict refuses a policy document that adds a [health.Conflict], unless its admissions
+// checkAddsNoConflict refuses a policy document that adds a [grants.Conflict], unless its admissions
 // alone would do so. The body must have passed [body.check].
 func (b body) checkAddsNoConflict(s *fsm.State) error {
 	if b.policy == nil {
@@ -64,8 +64,8 @@ func (b body) checkAddsNoConflict(s *fsm.State) error {
 	if err != nil {
 		return refusedBy(err)
 	}
-	if conflicts := health.AddedConflicts(withAdmissionsOf(next, s.Cluster()), next); len(conflicts) > 0 {
-		return health.Edits().Refuse(cli.Refused, "the document", conflicts)
+	if conflicts := grants.AddedConflicts(withAdmissionsOf(next, s.Cluster()), next); len(conflicts) > 0 {
+		return grants.Edits().Refuse(cli.Refused, "the document", conflicts)
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func withAdmissionsOf(next, now *config.Cluster) *config.Cluster {
 // is never refused, such as an admission or a revocation, comes here with an added conflict.
 func perPatientWarnings(now, next *config.Cluster) []string {
 	out := without(describePerPatientGrants(next), describePerPatientGrants(now))
-	for _, c := range health.AddedConflicts(now, next) {
+	for _, c := range grants.AddedConflicts(now, next) {
 		out = union(out, []string{fmt.Sprintf("! a pooled result of %s about cohort %s then uses up its time for the queries of %s with --stat patients about cohort %s",
 			c.Pooled.Querier, c.Pooled.Cohort, c.Patients.Querier, c.Patients.Cohort)})
 	}
@@ -102,7 +102,7 @@ func describePerPatientGrants(c *config.Cluster) (out []string) {
 		}
 		for _, id := range r.Cohorts {
 			h, _ := c.Cohort(id)
-			unnamed, _ := health.UnnamedIn(c.Rules(r.Querier), health.PatientsSpec(), id, common(h.Patients, heldPatients(c)))
+			unnamed, _ := grants.UnnamedIn(c.Rules(r.Querier), grants.PatientsSpec(), id, common(h.Patients, heldPatients(c)))
 			switch {
 			case r.Purpose == research:
 				out = union(out, []string{fmt.Sprintf("! a result of %s with --stat patients uses up the patients of cohort %s, and their time", r.Querier, id)})

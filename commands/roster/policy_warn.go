@@ -8,7 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/roles/node/health"
+	"statnet/roles/node/grants"
 )
 
 // Purposes of a rule.
@@ -151,9 +151,9 @@ func newlyLeftOut(s *fsm.State, next *config.Cluster, querier string, old, h con
 	leftOut := func(c *config.Cluster, members []string) (out []string) {
 		rules, present := c.Rules(querier), common(members, answeredPatients(s, c))
 		readable := withFormerAsNamed(rules, ledgerTime(s))
-		for _, spec := range health.CohortQueries() {
-			if unnamed, allowed := health.UnnamedIn(rules, spec, h.ID, present); allowed && len(unnamed) == 0 {
-				unnamed, _ = health.UnnamedIn(readable, spec, h.ID, without(recent, members))
+		for _, spec := range grants.CohortQueries() {
+			if unnamed, allowed := grants.UnnamedIn(rules, spec, h.ID, present); allowed && len(unnamed) == 0 {
+				unnamed, _ = grants.UnnamedIn(readable, spec, h.ID, without(recent, members))
 				out = union(out, unnamed)
 			}
 		}
@@ -181,9 +181,9 @@ func withFormerAsNamed(rules []config.Rule, now time.Time) []config.Rule {
 // querier's old rules to be audited under the next ones. before and after are the cohort's
 // patients.
 func newlyUnnamed(old, next []config.Rule, cohort string, before, after []string) (out []string) {
-	for _, spec := range health.CohortQueries() {
-		if unnamed, allowed := health.UnnamedIn(old, spec, cohort, before); allowed && len(unnamed) == 0 {
-			unnamed, _ = health.UnnamedIn(next, spec, cohort, after)
+	for _, spec := range grants.CohortQueries() {
+		if unnamed, allowed := grants.UnnamedIn(old, spec, cohort, before); allowed && len(unnamed) == 0 {
+			unnamed, _ = grants.UnnamedIn(next, spec, cohort, after)
 			out = union(out, unnamed)
 		}
 	}

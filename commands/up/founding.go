@@ -13,6 +13,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/node/filesource"
 	"statnet/roles/node/founding"
+	"statnet/roles/node/grants"
 	"statnet/roles/node/health"
 	"statnet/roles/node/nodeconfig"
 )
@@ -54,7 +55,7 @@ func found(ctx context.Context, o options, c *console) error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(health.CheckWardPolicy(o.file, plan.Ward), checkKeyFolder(o.keysTo, plan.Ward)); err != nil {
+	if err := cmp.Or(grants.CheckWardPolicy(o.file, plan.Ward), checkKeyFolder(o.keysTo, plan.Ward)); err != nil {
 		return err
 	}
 	if _, isNeeded := health.FirstRule(plan.Ward); isNeeded {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"statnet/config"
-	"statnet/roles/node/health"
+	"statnet/roles/node/grants"
 	"statnet/stat"
 )
 
@@ -21,7 +21,7 @@ func (q query) usesUpPatients() bool { return q.countsPatients() && q.rule.Purpo
 // Its window encloses all recordings or, if these lie too far apart, those of the cohort.
 func (s study) patientsQueries(rules []config.Rule) (queries []query) {
 	for _, cohort := range cohortsOf(rules) {
-		q, ok := grantedQuery(rules, []stat.Spec{health.PatientsSpec()}, cohort, s.membersOf(cohort))
+		q, ok := grantedQuery(rules, []stat.Spec{grants.PatientsSpec()}, cohort, s.membersOf(cohort))
 		if !ok || len(q.patients) == 0 {
 			continue
 		}
@@ -39,11 +39,11 @@ func (s study) patientsQueries(rules []config.Rule) (queries []query) {
 // foundedPatientsQueries is like [study.patientsQueries] for a founded cluster, and leaves the windows empty.
 func foundedPatientsQueries(w *config.Ward, c *config.Cluster, rules []config.Rule) (queries []query) {
 	for _, cohort := range c.Cohorts {
-		q, ok := grantedQuery(rules, []stat.Spec{health.PatientsSpec()}, cohort.ID, cohort.Patients)
+		q, ok := grantedQuery(rules, []stat.Spec{grants.PatientsSpec()}, cohort.ID, cohort.Patients)
 		if !ok || !hasRecordings(w, q.rule) || q.size < q.rule.MinCohort {
 			continue
 		}
-		if unnamed, _ := health.UnnamedIn(rules, q.spec, cohort.ID, cohort.Patients); q.usesUpPatients() || len(unnamed) == 0 {
+		if unnamed, _ := grants.UnnamedIn(rules, q.spec, cohort.ID, cohort.Patients); q.usesUpPatients() || len(unnamed) == 0 {
 			queries = append(queries, q)
 		}
 	}

@@ -89,6 +89,8 @@ var layers = []struct {
 	{"roles/node/fleet", []string{"internal/cli", "internal/host", "roles/node/provision"}},
 	// A loan is read from the policy alone.
 	{"roles/node/strap", []string{"config"}},
+	// What follows from a policy needs no node.
+	{"roles/node/grants", []string{"stat", "config", "chain/fsm", "internal/cli"}},
 	// Every role needs the ledger's time, its open queries and a way to write to it.
 	{"roles/node/clock", []string{"chain/fsm", "internal/disk", "internal/host"}},
 	{"roles/node/hold", []string{"config", "chain/fsm", "chain/note", "wire", "roles/node/clock"}},
@@ -97,8 +99,8 @@ var layers = []struct {
 	{"roles/node/proofkeys", []string{"chain/record", "crypto/zk", "internal/disk"}},
 	// A node's part in a ceremony rests on an opened node.
 	{"roles/node/contributor", []string{"config", "crypto/zk/...", "chain/...", "wire", "internal/...", "roles/node/..."}},
-	// The verdict on a ward's health rests on an opened node. That on a policy needs the statistics.
-	{"roles/node/health", []string{"stat", "config", "crypto/pki", "chain/...", "wire", "internal/...", "roles/node/..."}},
+	// The verdict on a ward's health rests on an opened node.
+	{"roles/node/health", []string{"config", "crypto/pki", "chain/...", "wire", "internal/...", "roles/node/..."}},
 	// Every process loads its identity, roster and connections before it takes a role.
 	{"roles/node", []string{"config", "crypto/...", "chain/...", "wire", "internal/...", "roles/node/..."}},
 

@@ -1,4 +1,4 @@
-package health
+package grants
 
 import (
 	"fmt"
@@ -71,14 +71,14 @@ func (c conflict) key(spec stat.Spec) conflictKey {
 }
 
 func conflictsOf(c *config.Cluster) (out []conflict) {
-	grants := cohortGrants(c)
-	for _, study := range grants {
+	all := cohortGrants(c)
+	for _, study := range all {
 		if study.Purpose != "research" || !allows(study.ruleIn(c), PatientsSpec()) {
 			continue
 		}
 		study.Statistics = []string{config.PerPatient}
 		studied := heldMembers(c, study.Cohort)
-		for _, pooled := range grants {
+		for _, pooled := range all {
 			if !slices.ContainsFunc(heldMembers(c, pooled.Cohort), func(p string) bool { return slices.Contains(studied, p) }) {
 				continue
 			}

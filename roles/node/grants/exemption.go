@@ -1,4 +1,6 @@
-package health
+// Package grants says what follows from a policy, for the tools that write one: which queries are
+// individual-level, and which grants exclude each other. No node applies it.
+package grants
 
 import (
 	"slices"
@@ -7,8 +9,6 @@ import (
 	"statnet/config"
 	"statnet/stat"
 )
-
-// This file predicts from a policy alone which cohort queries the ledger marks as individual-level.
 
 // UnnamedIn reports whether a querier's rules allow a clinical query about a cohort, and returns those
 // of its patients about whom they do not allow the same by name, for every window. Without any, the
