@@ -33,6 +33,8 @@ type Output struct {
 	WithoutAll    string `json:"-"` // see [Output.NoteWithoutAll]
 	PatientsOfAll string `json:"-"` // see [Output.NotePatientsOfAll]
 
+	UsedUp string `json:"-"` // see [Output.NotePerPatient]
+
 	MayOmitBigeminy bool `json:"-"` // a patient or a stay that the result lacks may have been recorded
 
 	// What the user has typed is not in the JSON, except that the finding of a trend repeats Cut.

@@ -21,6 +21,10 @@ const maxHeadlines = 5
 
 // setNumbers sets the figures, the caution and the table. Profile must be set.
 func (r *Page) setNumbers(o Output) {
+	if o.PerPatient != nil {
+		r.setPerPatient(o)
+		return
+	}
 	fields := shownFields(o)
 	headlines := headlinesOf(fields)
 	r.Figures, r.Caution = figuresOf(headlines), cautionOf(fields)

@@ -15,6 +15,8 @@ func Print(w io.Writer, format cli.Format, o Output) error {
 	switch {
 	case format == cli.Table:
 		return cli.Print(w, format, nil, terminalRows(o))
+	case o.PerPatient != nil:
+		return cli.Print(w, format, o, perPatientSheet(o))
 	case all == nil:
 		return cli.Print(w, format, o, exactRows(o))
 	case format == cli.CSV:

@@ -73,6 +73,9 @@ func addCaveats(o Output, r *cli.Rows, format cli.Format) {
 
 // isSaidInTable reports whether the terminal's finding or figures already say what a note says.
 func isSaidInTable(o Output, note string) bool {
+	if o.PerPatient != nil {
+		return slices.Contains(perPatientLimits, note) || note == o.usedUpNote()
+	}
 	switch note {
 	case stat.Hint:
 		return o.Finding != nil

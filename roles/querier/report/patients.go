@@ -1,0 +1,188 @@
+package report
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/internal/cli"
+	"statnet/roles/querier/report/chart"
+	"statnet/stat"
+)
+
+// This file presents the statistic patients. Its result has no value and no finding, and its beats and
+// its observed time are not decrypted, so it shares no figure with the other results.
+
+// These notes hold for every result of the statistic patients.
+const (
+	countedOnce    = "each patient counts once, whatever her recorded time"
+	ofAccepted     = "SDNN and RMSSD are those of accepted intervals"
+	whoIsIrregular = "a patient is irregular if a tenth or more of her analysable epochs is, and a constant bigeminy is not counted as irregular"
+)
+
+var perPatientLimits = []string{countedOnce, ofAccepted, whoIsIrregular}
+
+// DescribeUse says what an audited result of the statistic patients uses up. whom is like "these 10 patients".
+func DescribeUse(whom string) string {
+	return whom + " for this statistic, for good, and their recorded time in this window for every other audited result"
+}
+
+// NotePerPatient adds the notes of the statistic patients, and none to another result. usedUp is the
+// number of patients in an audited result, and 0 for an individual-level one.
+func (o *Output) NotePerPatient(usedUp int) {
+	if o.PerPatient == nil {
+		return
+	}
+	o.Notes = slices.Concat(o.Notes, o.describeLeftOutPatients(), perPatientLimits)
+	if usedUp > 0 {
+		o.UsedUp = DescribeUse("these " + CountPatients(usedUp))
+		o.Notes = append(o.Notes, o.usedUpNote())
+	}
+}
+
+func (o Output) usedUpNote() string { return "this result has used up " + o.UsedUp }
+
+// describeLeftOutPatients says whom the figures leave out.
+func (o Output) describeLeftOutPatients() (notes []string) {
+	counted := int(o.PerPatient.HeartRate.N)
+	if n := o.Eligible - counted; n > 0 {
+		notes = append(notes, "every figure leaves out "+cli.Count(n, "member")+" of the cohort without data")
+	}
+	if n := counted - int(o.PerPatient.SDNN.N); n > 0 {
+		notes = append(notes, "SDNN, RMSSD and irregular rhythm leave out "+CountPatients(n)+" without an analysable epoch (five minutes with enough accepted beats)")
+	}
+	return notes
+}
+
+// spreadRow is a figure that has a mean and a standard deviation across patients.
+type spreadRow struct {
+	stat.Spread
+	label, name, unit string // the label and the unit are those of the JSON
+	decimals          int
+}
+
+func spreadRows(p *stat.PerPatient) []spreadRow {
+	return []spreadRow{
+		{p.HeartRate, "heart_rate", "Heart rate", "1/min", 1},
+		{p.SDNN, "sdnn", "SDNN", "ms", 1},
+		{p.RMSSD, "rmssd", "RMSSD", "ms", 1},
+		{p.RejectedPercent, "rejected_percent", displayNames["rejected_share"], "%", 2},
+	}
+}
+
+func (s spreadRow) round(d stat.Decimal) string {
+	x, ok := d.Float()
+	if !ok {
+		return absent
+	}
+	return chart.Grouped(x, s.decimals)
+}
+
+// figure returns the mean, with the standard deviation and the number of patients as its note.
+func (s spreadRow) figure() Figure {
+	if s.N == 0 {
+		return Figure{Name: s.name, Value: absent, Note: "no patient has this figure"}
+	}
+	unit := s.unit
+	if shown := units[unit]; shown != "" {
+		unit = shown
+	}
+	return Figure{Name: s.name, Value: s.round(s.Mean), Unit: unit, Note: fmt.Sprintf("SD %s, mean of %s", s.round(s.SD), CountPatients(int(s.N)))}
+}
+
+// proportionRow is a finding that is counted among patients.
+type proportionRow struct {
+	stat.Proportion
+	label, name string
+}
+
+func proportionRows(p *stat.PerPatient) []proportionRow {
+	return []proportionRow{{p.Irregular, "irregular", displayNames["irregular_burden"]}, {p.Pauses, "pauses", displayNames["pauses_over_3s"]}}
+}
+
+func (p proportionRow) figure() Figure {
+	if p.N == 0 { // "0 of 0" could be read as a negative finding
+		return Figure{Name: p.name, Value: absent, Note: "no patient could be judged"}
+	}
+	return Figure{Name: p.name, Value: fmt.Sprint(p.Count), Unit: "of " + CountPatients(int(p.N))}
+}
+
+func perPatientFigures(p *stat.PerPatient) (out []Figure) {
+	for _, s := range spreadRows(p) {
+		out = append(out, s.figure())
+	}
+	for _, x := range proportionRows(p) {
+		out = append(out, x.figure())
+	}
+	return out
+}
+
+// perPatientLines returns the figures for the terminal.
+func perPatientLines(p *stat.PerPatient) []string {
+	var rows [][]string
+	for _, f := range perPatientFigures(p) {
+		text := strings.TrimSpace(f.Value + " " + f.Unit)
+		if f.Unit == units["1/min"] {
+			text = f.Value + f.Unit
+		}
+		if f.Note != "" {
+			text += " (" + f.Note + ")"
+		}
+		rows = append(rows, []string{f.Name, text})
+	}
+	return alignRows(rows)
+}
+
+// setPerPatient sets the figures of a page, and says below them whom they leave out.
+func (r *Page) setPerPatient(o Output) {
+	sentences := slices.Concat(o.describeLeftOutPatients(), perPatientLimits)
+	if o.UsedUp != "" {
+		sentences = append(sentences, o.usedUpNote())
+	}
+	r.Figures, r.Caution = perPatientFigures(o.PerPatient), joinSentences(sentences...)
+}
+
+// perPatientSheet returns the CSV of the statistic patients: one row for each figure, with an empty cell
+// for an absent number. Every row names its result, so that the sheets of several cohorts can be joined.
+func perPatientSheet(o Output) cli.Rows {
+	r := cli.Rows{Head: []string{"cohort", "figure", "unit", "n", "mean", "sd", "count", "eligible_patients", "from", "to", "status", "partial", "query_id", "handling"}}
+	add := func(figure ...any) {
+		r.Add(slices.Concat([]any{o.Cohort}, figure, []any{o.Eligible, o.Window.From.Format(time.RFC3339), o.Window.To.Format(time.RFC3339),
+			o.Verification.Status, o.Partial != nil, o.QueryID, o.Handling})...)
+	}
+	for _, s := range spreadRows(o.PerPatient) {
+		add(s.label, s.unit, s.N, s.Mean, s.SD, "")
+	}
+	for _, p := range proportionRows(o.PerPatient) {
+		add(p.label, "patients", p.N, "", "", cellIf(p.N > 0, p.Count))
+	}
+	return r
+}
+
+// PrintBesideCSV writes the warnings and notes for which the CSV of the statistic patients has no
+// column. It writes nothing for another result.
+func PrintBesideCSV(w io.Writer, o Output) {
+	if o.PerPatient == nil {
+		return
+	}
+	var r cli.Rows
+	o.Cut = "" // the command prints it beside every CSV
+	addWarnings(o, &r)
+	r.Add("limits", perPatientLimitsText())
+	addUsedUp(o, &r)
+	for _, row := range r.Cells {
+		fmt.Fprintln(w, cli.Printable(row[0]+": "+row[1]))
+	}
+}
+
+func perPatientLimitsText() string {
+	return joinSentences(append(slices.Clone(perPatientLimits), notADiagnosis)...)
+}
+
+func addUsedUp(o Output, r *cli.Rows) {
+	if o.UsedUp != "" {
+		r.Add("used up", o.UsedUp)
+	}
+}
