@@ -38,13 +38,13 @@ func (q *Querier) neededGrant(ask Request) failure.Grant {
 		}
 		return g
 	}
-	g.Research = ask.Purpose == "research"
+	g.Research = ask.Purpose == "research" || ask.Spec.Statistic == stat.Patients
 	cohorts := q.cohortIDs()
 	if ask.Cohort == "" && len(cohorts) > 0 {
 		ask.Cohort = cohorts[0]
 	}
 	if slices.Contains(cohorts, ask.Cohort) {
-		g.Cohort = ask.Cohort
+		g.Cohort, g.ExcludedBy = ask.Cohort, q.holderOfExcludingGrant(ask)
 	}
 	return g
 }
@@ -57,6 +57,9 @@ func (q *Querier) refusedDraftError(ask Request, rec *record.Query, refusal erro
 		return q.refusalError(planning, refusal)
 	}
 	ask.Cohort, ask.Purpose = rec.Cohort, rec.Purpose
+	if err := q.refusedPatientsError(ask, rec, r); err != nil {
+		return err
+	}
 	if err := q.staysError(ask, rec, r); err != nil {
 		return q.blameOwnMinimum(rec, r, err)
 	}

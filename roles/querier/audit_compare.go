@@ -24,7 +24,7 @@ var (
 	// exact members fail the audit if they differ. The others only prevent its confirmation: the events and rates of a
 	// trend differ between honest releases, and a later release may add members.
 	exact = slices.Concat(newInTrends, strings.Fields(`schema query_id window/from window/to stat signal unit value quantile resolution
-		also beats patients sums parts all_intervals coverage providers/included verification/answers verification/checkpoint
+		also beats patients sums parts all_intervals per_patient coverage providers/included verification/answers verification/checkpoint
 		value/*/patient value/*/beats value/*/rejected_beats value/*/recorded_seconds`))
 
 	// newInTrends are the members that the trends of older releases lack.

@@ -81,6 +81,7 @@ func studiesToFreeze() map[string]study {
 		"partial":       {spec: rr(stat.Variance), silent: "gateway/gw-3"},
 		"named":         {spec: rr(stat.StdDev), named: []string{"p-0003", "p-0001"}},
 		"named profile": {spec: rr(stat.Profile), named: []string{"p-0001"}},
+		"patients":      {spec: rr(stat.Patients)},
 	}
 	for _, s := range stat.Statistics() {
 		spec := rr(s)
@@ -107,7 +108,11 @@ func (s study) run(t *testing.T) *Result {
 	if s.hasMove {
 		ward.Place("p-0001", "gw-2")
 	}
-	grantAll := strings.NewReplacer("mean, variance, series, course", strings.Join(config.Statistics(), ", "), "[rr]", "[rr, hr]")
+	granted := config.Statistics()
+	if s.spec.Statistic == stat.Patients {
+		granted = append(granted, config.PerPatient)
+	}
+	grantAll := strings.NewReplacer("mean, variance, series, course", strings.Join(granted, ", "), "[rr]", "[rr, hr]")
 	l.Must("operator/op-1", l.Policy(grantAll.Replace(ward.Document())))
 	ward.Cut(60 * 60_000)
 	w.commit(uint64(hour.Add(55*time.Minute).Unix()) / record.WindowGrain)

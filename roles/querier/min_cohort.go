@@ -10,6 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/roles/querier/failure"
+	"statnet/roles/querier/report"
 )
 
 // The ledger applies the larger of the query's and the policy's minimum, and its refusals blame the
@@ -73,6 +74,15 @@ func (q *Querier) blameOwnMinimum(rec *record.Query, r *fsm.Refusal, err error) 
 	if !isFailure || m == nil || f.Kind.Class() != failure.Refused {
 		return err
 	}
+	k := failure.TooFewStays{OwnMinimum: *m, Patients: patients}
+	k.Absent, k.Missing = q.withoutStay(rec)
+	f.Kind = k
+	return err
+}
+
+// withoutStay returns the members of a draft's cohort about whom no gateway would be asked, and the missing
+// parts for which the ledger gives a reason.
+func (q *Querier) withoutStay(rec *record.Query) (absent []string, missing []report.MissingPart) {
 	draft := q.draftOf(rec)
 	draft.T0 = uint64(q.Now().UnixMilli())
 	var staying []record.Pseudonym
@@ -81,9 +91,7 @@ func (q *Querier) blameOwnMinimum(rec *record.Query, r *fsm.Refusal, err error) 
 			staying = append(staying, x.Patient)
 		}
 	}
-	m.Absent = q.patientsOutside(draft, staying)
-	f.Kind = failure.TooFewStays{OwnMinimum: *m, Patients: patients, Missing: q.missingParts(statedReasons(draft))}
-	return err
+	return q.patientsOutside(draft, staying), q.missingParts(statedReasons(draft))
 }
 
 // tooFewRecordedError returns the error of a plan that a verifier has refused because too few patients are

@@ -17,12 +17,18 @@ func unixTime(s uint64) time.Time { return time.Unix(int64(s), 0).UTC() } // pac
 // overlapError returns the refusal of a plan by disclosure control: rec overlaps earlier so much that
 // suppression would remove most of its data. first is the attempt that rec repeats, or nil.
 func (q *Querier) overlapError(ctx context.Context, rec *record.Query, earlier, first *fsm.Query) error {
+	if excludeEachOther(rec, earlier.Record) {
+		return q.usedUpError(rec, earlier, nil)
+	}
 	return failure.Wrap(q.overlapOf(ctx, rec, earlier, first), failure.ErrNoResult)
 }
 
 // tooCloseError returns the error of a query whose sum the verifiers would not decrypt beside an earlier
 // result.
 func (q *Querier) tooCloseError(ctx context.Context, query, earlier *fsm.Query) error {
+	if excludeEachOther(query.Record, earlier.Record) {
+		return q.usedUpError(query.Record, earlier, query)
+	}
 	k := q.overlapOf(ctx, query.Record, earlier, query)
 	k.Ended = query
 	return failure.Wrap(k, failure.ErrNoResult)

@@ -114,6 +114,9 @@ func (q *Querier) planError(ctx context.Context, rec *record.Query, err error) e
 	if earlier := q.findOverlapped(ctx, r.Text); earlier != nil {
 		return q.overlapError(ctx, rec, earlier, q.lookUp(rec.After))
 	}
+	if fsm.CountsPatients(rec) && r.Rule == "P3" {
+		return q.tooFewCountedError(ctx, rec, r)
+	}
 	if tooFew := q.tooFewRecordedError(ctx, rec, r); tooFew != nil {
 		return tooFew
 	}

@@ -31,7 +31,7 @@ func computeStatistic(spec stat.Spec, sums stat.Sums, query *fsm.Query) (result 
 	if segmented || spec.Undivided {
 		result.ExplainUndivided(whyUndivided(query))
 	}
-	if sums.Patients == 0 { // every beat was rejected
+	if sums.Patients == 0 && result.PerPatient == nil { // every beat was rejected
 		result.Patients.Count = patients
 	}
 	return result, err

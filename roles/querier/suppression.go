@@ -47,6 +47,10 @@ func (q *Querier) describeSuppression(rec *record.Query, a plannedEpochs, indivi
 	if earlier != nil && !individual {
 		l.Nearest, l.Own = fmt.Sprintf("%x", earlier.ID), earlier.Querier == q.Signer.Path()
 		why = fmt.Sprintf("Compared with %s, this result could otherwise identify a few patients.", q.earlierResult(earlier))
+		if fsm.CountsPatients(earlier.Record) {
+			l.Own = false // that result cannot serve in place of this one
+			why = fmt.Sprintf("The time in %s is used up, because that has the statistic patients.", q.earlierResult(earlier))
+		}
 	}
 	l.Text = "Suppressed: " + what + ". " + why
 	if lift := q.liftOf(rec); lift != nil && !individual {

@@ -18,6 +18,8 @@ const askOfficer = "ask a data protection officer: only a signed policy document
 func suggest(a failure.Allowed) string {
 	command := fmt.Sprintf("an allowed query: statnet query --stat %s --signal %s --window 24h --purpose %s", a.Statistic, a.Signal, a.Purpose)
 	switch {
+	case a.Cohort != "" && a.Statistic == config.PerPatient: // the example's window must not use up the patients
+		return command + " --cohort " + a.Cohort + " --dry-run"
 	case a.Cohort != "":
 		return command + " --cohort " + a.Cohort
 	case a.Patient != "":
@@ -30,6 +32,9 @@ func suggest(a failure.Allowed) string {
 func adviseGrant(g failure.Grant) string {
 	if g.Former {
 		return askOfficer
+	}
+	if g.ExcludedBy != "" {
+		return adviseChoice(g)
 	}
 	subject := "--cohort " + cmp.Or(g.Cohort, "COHORT")
 	if g.ByName {
@@ -44,6 +49,16 @@ func adviseGrant(g failure.Grant) string {
 		command += " --purpose research"
 	}
 	return "ask an operator to run: " + command
+}
+
+// adviseChoice is the advice about a right that the policy cannot combine with another grant.
+func adviseChoice(g failure.Grant) string {
+	other := "--stat patients"
+	if string(g.Spec.Statistic) == config.PerPatient {
+		other = "pooled statistics"
+	}
+	return fmt.Sprintf("ask an operator for a cohort of other patients, or to revoke the grant of %s to %s, which excludes --stat %s on cohort %s",
+		other, g.ExcludedBy, g.Spec.Statistic, g.Cohort)
 }
 
 // adviseChange says how a rule that does not cover a trend could be made to.

@@ -87,7 +87,7 @@ func Page(err error) *Text {
 
 // wordingOf returns the texts of a kind of failure. cause is its underlying error, and may be nil.
 func wordingOf(kind failure.Kind, cause error) wording {
-	for _, words := range []func(failure.Kind, error) wording{aboutRequest, aboutPolicy, aboutCluster, aboutResult} {
+	for _, words := range []func(failure.Kind, error) wording{aboutRequest, aboutPolicy, aboutPatients, aboutCluster, aboutResult} {
 		if w := words(kind, cause); w != (wording{}) {
 			return w
 		}

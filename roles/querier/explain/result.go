@@ -86,6 +86,9 @@ func describeEnd(query *fsm.Query) string {
 }
 
 func noResult(k failure.NoResult) wording {
+	if w, ok := noPatientsResult(k); ok {
+		return w
+	}
 	w, excluded := describeOutcome(k), k.Excluded
 	w.terminal.What = describeEnd(k.Query)
 	switch k.Query.Outcome {

@@ -29,6 +29,8 @@ type Grant struct {
 	Cohort   string
 	Patients []string
 	Former   bool // one of the patients was discharged, so only an officer can give the right
+
+	ExcludedBy string // the querier of a rule that cannot be combined with this right; empty if there is none
 }
 
 // RuleChange says how to make a rule allow a trend: with another purpose, or else with a grant.

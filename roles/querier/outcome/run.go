@@ -69,7 +69,10 @@ func render(q *querier.Querier, result *querier.Result) (s Stored, err error) {
 		return s, nil
 	}
 	var sheet, bundle bytes.Buffer
-	err = errors.Join(in.WriteCSV(&sheet), in.WriteFHIR(&bundle, ""))
+	err = in.WriteCSV(&sheet)
+	if in.Output.PerPatient == nil { // the statistic patients has no FHIR bundle
+		err = errors.Join(err, in.WriteFHIR(&bundle, ""))
+	}
 	s.Sheet, s.FHIR = sheet.Bytes(), bundle.Bytes()
 	return s, err
 }

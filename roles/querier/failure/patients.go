@@ -1,0 +1,56 @@
+package failure
+
+import (
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/roles/querier/report"
+)
+
+// These kinds concern the statistic patients, whose audited result uses up its patients and their time.
+
+// UsedUp is a query that disclosure control refuses beside an earlier result, if at least one of the two
+// has the statistic patients.
+type UsedUp struct {
+	refused
+	Query     *record.Query
+	Ended     *fsm.Query // the query, if it was registered and ended as too close
+	Earlier   *fsm.Query
+	Whose     report.EarlierResult
+	MayRepeat bool // the policy allows the querier the earlier query
+}
+
+// TooFewCounted is a query of the statistic patients that would count fewer patients than it requires.
+type TooFewCounted struct {
+	refused
+	Patients, Minimum uint64
+	Own               *OwnMinimum // nil if Minimum is the policy's
+	Missing           []report.MissingPart
+	CatchingUp        []string // warnings about the gateways that are proving their past
+	ByStays           bool     // the others have no stay that can be queried; otherwise they have no data
+}
+
+// TooLittleCover is a query of the statistic patients whose result could isolate a few of them.
+type TooLittleCover struct {
+	refused
+	Refusal
+}
+
+// CountedTwice is a query of the statistic patients in whose window a patient has two stays.
+type CountedTwice struct {
+	refused
+	Refusal
+}
+
+// OldProofKeys is a query of the statistic patients in a cluster whose proof keys lack it.
+type OldProofKeys struct {
+	refused
+	Refusal
+}
+
+// NotIndividual is a clinical query of the statistic patients by a querier who may not name all of them.
+type NotIndividual struct {
+	refused
+	Refusal
+	Grant       Grant // the right to name them
+	MayResearch bool  // a rule allows the query for research
+}

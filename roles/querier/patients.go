@@ -1,0 +1,95 @@
+package querier
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/roles/querier/failure"
+	"statnet/stat"
+)
+
+// This file holds the minimum and the refusals of the statistic patients.
+
+// These are the texts by which the querier tells apart refusals that share a policy code.
+const (
+	tooFewCounted = "only %d patients recorded in this window, and the query requires %d"
+	needsNames    = "by name"
+	needsOneStay  = "would count twice"
+	needsNewKeys  = "ceremony run"
+)
+
+// requireAllMembers gives a query of the statistic patients the size of its cohort as its minimum, unless
+// the request has one. A member whom an audited result lacks can never be added to it.
+func (q *Querier) requireAllMembers(rec *record.Query, ask Request) {
+	if c, ok := q.Cluster.Cohort(rec.Cohort); ok && fsm.CountsPatients(rec) && ask.MinCohort == 0 {
+		rec.MinCohort = max(1, uint64(len(c.Patients)))
+	}
+}
+
+// refusedPatientsError returns the error for a refusal that is particular to the statistic patients,
+// of a draft by the ledger's rules. It returns nil for any other refusal.
+func (q *Querier) refusedPatientsError(ask Request, rec *record.Query, r *fsm.Refusal) error {
+	if !fsm.CountsPatients(rec) {
+		return nil
+	}
+	facts, few := factsOf(planning, r), failure.TooFewCounted{ByStays: true}
+	_, noMatch := fmt.Sscanf(r.Text, tooFewMembers, &few.Patients, &few.Minimum)
+	switch {
+	case noMatch == nil:
+		if few.Own = q.ownMinimum(rec); few.Own != nil {
+			few.Own.Absent, few.Missing = q.withoutStay(rec)
+		}
+		return failure.Wrap(few, r)
+	case r.Rule == "P9" && strings.Contains(r.Text, needsNewKeys):
+		return failure.Wrap(failure.OldProofKeys{Refusal: facts}, r)
+	case r.Rule == "P4" && strings.Contains(r.Text, needsOneStay):
+		return failure.Wrap(failure.CountedTwice{Refusal: facts}, r)
+	case r.Rule == "P1" && strings.Contains(r.Text, needsNames):
+		byName := Request{Spec: ask.Spec, Patients: q.membersOf(rec.Cohort)}
+		research := Request{Spec: ask.Spec, Cohort: rec.Cohort, Purpose: "research"}
+		return failure.Wrap(failure.NotIndividual{Refusal: facts, Grant: q.neededGrant(byName), MayResearch: slices.ContainsFunc(q.rules(), research.allowedBy)}, r)
+	}
+	return nil
+}
+
+// tooFewCountedError returns the error for a verifier's refusal P3 of a query of the statistic patients.
+func (q *Querier) tooFewCountedError(ctx context.Context, rec *record.Query, r *fsm.Refusal) error {
+	few := failure.TooFewCounted{Own: q.ownMinimum(rec)}
+	if _, noMatch := fmt.Sscanf(r.Text, tooFewCounted, &few.Patients, &few.Minimum); noMatch != nil {
+		return failure.Wrap(failure.TooLittleCover{Refusal: factsOf(planning, r)}, r)
+	}
+	few.CatchingUp = q.catchUpWarnings(ctx, q.draftOf(rec).Asked, Window{int64(rec.From), int64(rec.To)}, math.MaxUint64, q.Now())
+	return failure.Wrap(few, r)
+}
+
+// excludeEachOther reports whether two queries can share no time, because one has the statistic patients.
+func excludeEachOther(a, b *record.Query) bool { return fsm.CountsPatients(a) || fsm.CountsPatients(b) }
+
+// usedUpError returns the refusal of rec beside an earlier result that excludes it. ended is the query
+// of rec if that was registered, and otherwise nil.
+func (q *Querier) usedUpError(rec *record.Query, earlier, ended *fsm.Query) error {
+	repeat := Request{Spec: stat.Spec{Statistic: stat.Patients, Signal: stat.RR}, Cohort: earlier.Record.Cohort, Purpose: earlier.Record.Purpose}
+	k := failure.UsedUp{Query: rec, Ended: ended, Earlier: earlier, Whose: q.earlierResult(earlier), MayRepeat: slices.ContainsFunc(q.rules(), repeat.allowedBy)}
+	return failure.Wrap(k, failure.ErrNoResult)
+}
+
+// membersOf returns the present members of a cohort, or nil if the policy does not have it.
+func (q *Querier) membersOf(cohort string) []string {
+	if c, ok := q.Cluster.Cohort(cohort); ok {
+		return c.Patients
+	}
+	return nil
+}
+
+// countUsedUp returns the number of patients that a result has used up, or 0 if it is not audited.
+func countUsedUp(query *fsm.Query) int {
+	if !query.Audited() {
+		return 0
+	}
+	return int(query.Participants())
+}
