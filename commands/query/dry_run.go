@@ -44,6 +44,7 @@ type Plan struct {
 	Partial  *report.Shortfall `json:"partial,omitempty"`
 	LeftOut  *report.LeftOut   `json:"left_out,omitempty"`
 	Warnings []string          `json:"warnings,omitempty"`
+	UsesUp   string            `json:"uses_up,omitempty"` // only for the statistic patients
 	cli.Marking
 
 	Named  []string `json:"named,omitempty"`     // the patients of a course
@@ -95,7 +96,7 @@ func describePlan(q *querier.Querier, f *querier.Forecast) (Plan, error) {
 		Policy: "allowed", Purpose: d.Record.Purpose, Cohort: d.Record.Cohort,
 		Patients: d.Patients, MinCohort: d.MinCohort, Gateways: d.Gateways, Ciphertext: size,
 		Verdict: verdictOf(f), Unknown: f.Unknown, Partial: f.Partial, LeftOut: f.LeftOut, Marking: cli.Mark(f.Individual),
-		Warnings: slices.Concat(f.Warnings, q.SharedComputerWarnings()),
+		Warnings: slices.Concat(f.Warnings, q.SharedComputerWarnings()), UsesUp: f.UsesUp,
 		Learns: []PartyLearns{
 			{"gateways", "the query; nothing about other gateways' patients"},
 			{"servers", "who queries what, which gateways answer, and whose patch recorded when" + claimIf(isDivided, "no single server can decrypt a value")},
@@ -219,6 +220,9 @@ func planRows(p Plan, format cli.Format) cli.Rows {
 	r.Add("each sends", sends)
 	for _, l := range p.Learns {
 		r.Add(l.Party+" learn", l.What)
+	}
+	if p.UsesUp != "" {
+		r.Add("uses up", p.UsesUp)
 	}
 	if p.LeftOut != nil {
 		p.LeftOut.AddRows(&r, format)

@@ -1,0 +1,38 @@
+package query
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"statnet/internal/cli"
+	"statnet/stat"
+	"statnet/test/must"
+	"statnet/test/queriertest"
+)
+
+func TestPatientsIsRefusedBeforeItCanUseUpACohort(t *testing.T) {
+	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
+	good := flags{stat: "patients", signal: "rr", window: "24h", timeout: defaultTimeout, delivery: delivery{report: "x.html"}}
+	ask, err := good.parse(now)
+	must.OK(t, err)
+	must.Equal(t, ask.Spec, stat.Spec{Statistic: stat.Patients, Signal: stat.RR})
+
+	for want, change := range map[string]func(*flags){
+		"give --cohort instead": func(f *flags) { f.patients = []string{"p-0001"} },
+		"has no FHIR bundle":    func(f *flags) { f.report = "x.JSON" },
+		"defined on rr only":    func(f *flags) { f.signal = "hr" },
+	} {
+		f := good
+		change(&f)
+		_, err := f.parse(now)
+		queriertest.CheckError(t, err, cli.Usage, want)
+	}
+	_, err = Form{Statistic: "patients", Signal: "rr", Window: "24h", Cohort: "study"}.Ask(now)
+	queriertest.CheckError(t, err, cli.Usage, "only the command statnet query")
+}
+
+func TestADryRunPrintsWhatItWouldUseUp(t *testing.T) {
+	must.Contains(t, fmt.Sprint(planRows(Plan{UsesUp: "these 10 patients"}, cli.Table).Cells), "[uses up these 10 patients]")
+	must.Lacks(t, fmt.Sprint(planRows(Plan{}, cli.Table).Cells), "uses up")
+}
