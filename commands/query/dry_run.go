@@ -44,7 +44,7 @@ type Plan struct {
 	Partial  *report.Shortfall `json:"partial,omitempty"`
 	LeftOut  *report.LeftOut   `json:"left_out,omitempty"`
 	Warnings []string          `json:"warnings,omitempty"`
-	UsesUp   string            `json:"uses_up,omitempty"` // only for the statistic patients
+	UsesUp   string            `json:"uses_up,omitempty"`
 	cli.Marking
 
 	Named  []string `json:"named,omitempty"`     // the patients of a course

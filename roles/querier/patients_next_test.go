@@ -386,5 +386,5 @@ func TestADryRunOfPatientsPromisesNoResultWithoutCommitments(t *testing.T) {
 	f, err = r.dryRun(t, ask)
 	must.OK(t, err)
 	must.Contains(t, f.Partial.String(), "Partial result")
-	must.Equal(t, f.UsesUp, "")
+	must.Equal(t, f.UsesUp, pooledUse)
 }

@@ -49,11 +49,17 @@ func (q *Querier) closestResult(p *draftQuery) (closest *fsm.Query, how relation
 	return closest, how
 }
 
-// predictUse sets what a query of the statistic patients would use up, and returns its refusal if that is
+// pooledUse is what an audited pooled result takes from a comparison of groups.
+const pooledUse = "the time of this result for --stat patients"
+
+// predictUse sets what a query would use up, and returns the refusal of the statistic patients if that is
 // certain. If the verdict is known, a verifier has compared the recorded epochs and found no result in the way.
 func (q *Querier) predictUse(f *Forecast) error {
 	p := f.planned
 	if !fsm.CountsPatients(p.record) {
+		if p.record.Cohort != "" && !p.plan.Individual {
+			f.UsesUp = pooledUse
+		}
 		return nil
 	}
 	isKnown := f.Unknown == ""
