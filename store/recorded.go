@@ -34,13 +34,23 @@ func (s *Store) RecordedWindow(id string, from, to int64) (t stat.Totals, err er
 // RecordedSums is [Store.RecordedWindow], and also reports whether the sums of all intervals cover it.
 func (s *Store) RecordedSums(id string, from, to int64) (d Difference, err error) {
 	err = s.viewPatient(id, func(p patient) error {
-		d, err = p.recordedWindow(from, to)
+		d, err = p.recordedWindow(from, to, false)
 		return err
 	})
 	return d, wrap(err, "read recorded sums in [%d, %d)", from, to)
 }
 
-func (p patient) recordedWindow(from, to int64) (sum Difference, err error) {
+// RecordedBeats is [Store.RecordedSums], but lacks no beat of a recorded epoch. The two differ in an hour
+// without accepted intervals that was thinned out without [Keep.Runs], of which this method takes all.
+func (s *Store) RecordedBeats(id string, from, to int64) (d Difference, err error) {
+	err = s.viewPatient(id, func(p patient) error {
+		d, err = p.recordedWindow(from, to, true)
+		return err
+	})
+	return d, wrap(err, "read recorded beats in [%d, %d)", from, to)
+}
+
+func (p patient) recordedWindow(from, to int64, everyBeat bool) (sum Difference, err error) {
 	runs, err := p.recorded(from, to)
 	if err != nil {
 		return sum, err
@@ -62,7 +72,8 @@ func (p patient) recordedWindow(from, to int64) (sum Difference, err error) {
 		if t, err = p.window(r.To, end); err != nil {
 			return sum, err
 		}
-		if t.N > 0 || t.Pauses > 0 {
+		takesRejected := everyBeat && !p.table(kindSums).has(timeKey(r.To-1)) // the run has lost its last row
+		if t.N > 0 || t.Pauses > 0 || takesRejected {
 			sum.add(t)
 		} else if t.All.N > 0 || t.LacksAll { // the skipped row holds a pure bigeminy, or may hold one
 			sum.add(Difference{LacksAll: true})

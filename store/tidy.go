@@ -31,6 +31,7 @@ type Keep struct {
 	Strips func(patient string) time.Duration // nil keeps no strips
 	Hours  bool                               // thin out sums and commitments older than fineFor to one per hour
 	Edges  map[string][]int64                 // by patient: further epochs at whose start the thinned sums stay exact
+	Runs   bool                               // the thinned sums also stay exact at both ends of each run of recorded epochs
 }
 
 // Tidy applies the retention policy to one day of one patient. It packs and later deletes beats,
@@ -113,7 +114,7 @@ func (p patient) tidy(now time.Time, keep Keep, undecided []int64) (more bool, e
 		}
 	}
 	if keep.Hours && !more {
-		more, err = p.thin(fineFrom(now), slices.Concat(keep.Edges[p.id], undecided))
+		more, err = p.thin(fineFrom(now), slices.Concat(keep.Edges[p.id], undecided), keep.Runs)
 	}
 	return more, err
 }
@@ -151,8 +152,8 @@ func (p patient) packBeats(pack, drop int64) (more bool, err error) {
 }
 
 // thin thins out one day. It keeps the last sums and commitment before each full hour and each edge,
-// and the patient's very first ones.
-func (p patient) thin(before int64, edges []int64) (more bool, err error) {
+// and the patient's very first ones. With atRuns, both ends of each run of recorded epochs are edges too.
+func (p patient) thin(before int64, edges []int64, atRuns bool) (more bool, err error) {
 	done, err := p.epochValue(kindThinned)
 	if err != nil || done >= before {
 		return false, err
@@ -165,6 +166,15 @@ func (p patient) thin(before int64, edges []int64) (more bool, err error) {
 		done = keyTime(first) / hourEpochs * hourEpochs
 	}
 	end := min(done+24*hourEpochs, before)
+	if atRuns {
+		runs, err := p.recorded(done, end)
+		if err != nil {
+			return false, err
+		}
+		for _, r := range runs {
+			edges = append(edges, r.From, r.To)
+		}
+	}
 	for _, rows := range []table{p.table(kindSums), p.table(kindRhythm), p.table(kindAll), p.table(kindCommits)} {
 		first, _, _ := rows.first(0)
 		for from, to := done, done+1; first != nil && to <= end; to++ {
