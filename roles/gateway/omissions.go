@@ -136,7 +136,7 @@ func (g *Gateway) uncommittedIn(p *plan, r reading) ([]record.Span, error) {
 	switch last, ok, err := g.Store.LastBeat(r.id); {
 	case g.collector.Importing(r.id):
 		runs = append(runs, store.Run{From: closed, To: to})
-	case err == nil && ok && last.Flags.Accepted() && epochAt(uint64(last.At/1e6)) >= closed:
+	case err == nil && ok && p.counts(last) && epochAt(uint64(last.At/1e6)) >= closed:
 		runs = append(runs, store.Run{From: closed, To: epochAt(uint64(last.At/1e6)) + 1})
 	}
 	if !p.query.Proven() {

@@ -35,13 +35,14 @@ func (g *Gateway) enforceRetention(ctx context.Context) error {
 }
 
 // tidy applies the retention policy. It keeps the sums at every time at which a segment can begin or
-// end, so that the results about old windows do not change.
+// end, so that the results about old windows do not change. It also keeps noise apart from the recorded
+// epochs: if a repeat of the statistic patients changed for one patient, the difference would show her figure.
 func (g *Gateway) tidy(ctx context.Context) (err error) {
 	stays := g.stays()
 	if err := g.closeEndedStays(stays); err != nil {
 		return err
 	}
-	keep := store.Keep{Beats: g.Config.KeepBeats, Strips: g.stripRetention, Edges: map[string][]int64{}}
+	keep := store.Keep{Beats: g.Config.KeepBeats, Strips: g.stripRetention, Edges: map[string][]int64{}, Runs: true}
 	var now time.Time
 	g.Ledger.View(func(s *fsm.State) {
 		now, keep.Hours = time.UnixMilli(s.LedgerTime()), maySign(s)

@@ -163,9 +163,13 @@ func (g *Gateway) readSpan(q *fsm.Query, s stay, b fsm.Bound) (x contribution, e
 		if b.Span, err = g.closedPart(s.member, b.Span); err != nil {
 			return x, err
 		}
-		sums = g.closedSums
-		if q.Declares() {
+		switch {
+		case fsm.CountsPatients(q.Record):
+			sums = g.recordedBeats
+		case q.Declares():
 			sums = g.recordedSums
+		default:
+			sums = g.closedSums
 		}
 	}
 	var cells []fsm.Bound

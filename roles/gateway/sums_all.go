@@ -1,6 +1,9 @@
 package gateway
 
-import "statnet/chain/record"
+import (
+	"statnet/chain/record"
+	"statnet/stat"
+)
 
 // checkAllCounted declines a query that selects the sums of all intervals if they do not cover the
 // contribution, so that the querier can repeat it without them. An omission would take that time from
@@ -16,8 +19,11 @@ func (x *contribution) checkAllCounted() error {
 // qualifies reports whether a contribution puts its patient into the answer. A pure bigeminy has no
 // accepted interval, and qualifies where the result shows all intervals. It does not in an audited
 // query, because she would give no cover for the others' accepted sums, and the query would differ
-// by her from the cohort's other statistics.
+// by her from the cohort's other statistics. The statistic patients has neither, and always includes her.
 func (p *plan) qualifies(x *contribution) bool {
+	if p.spec.Statistic == stat.Patients {
+		return hasRecorded(x.window)
+	}
 	showsRejected := p.spec.All && !p.query.Audited()
 	return hasBeats(x.window) || x.noted || showsRejected && x.window.All.N > 0
 }
