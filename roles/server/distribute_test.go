@@ -13,7 +13,7 @@ import (
 )
 
 // asked registers a query and stores the querier's key on the verifiers.
-func asked(t testing.TB, w *serverUnderTest) (id record.Hash, querierKey *he.QuerierKey) {
+func asked(t testing.TB, w *serverUnderTest, changes ...func(*record.Query)) (id record.Hash, querierKey *he.QuerierKey) {
 	t.Helper()
 	current, _ := w.ledger.State.CurrentKey()
 	querierKey, err := w.HE.NewQuerierKey(current.Generation)
@@ -21,6 +21,9 @@ func asked(t testing.TB, w *serverUnderTest) (id record.Hash, querierKey *he.Que
 	rec := w.ledger.QueryRecord()
 	rec.QuerierKey = querierKey.Public().Digest()
 	w.shelf.Blobs[rec.QuerierKey] = querierKey.Public().Blob()
+	for _, change := range changes {
+		change(rec)
+	}
 	return w.ledger.Ask(rec), querierKey
 }
 

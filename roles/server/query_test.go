@@ -93,10 +93,10 @@ func (a *answer) name() {
 }
 
 // ask registers a query, lets all servers see it, and has gateway i answer (1, i).
-func (r *room) ask(t testing.TB) *query {
+func (r *room) ask(t testing.TB, changes ...func(*record.Query)) *query {
 	t.Helper()
 	q := &query{room: r}
-	q.id, q.querierKey = asked(t, r.servers[0])
+	q.id, q.querierKey = asked(t, r.servers[0], changes...)
 	for _, s := range r.servers {
 		must.OK(t, s.prepareQuery(t.Context(), r.ledger.Query(q.id), s.Log))
 	}
