@@ -108,6 +108,10 @@ func (f *flags) queryArgs(set *pflag.FlagSet, globals cli.Globals) ([]string, er
 	if f.dashboard && !slices.ContainsFunc([]string{"stat", "signal", "quantile", "bins"}, set.Changed) {
 		f.stat, f.ecg = string(stat.Course), true
 	}
+	if f.stat == string(stat.Patients) {
+		return nil, usage("--stat patients: the demo's policy grants only pooled statistics and trends; " +
+			"start a study with statnet up, whose policy grants patients, or try --stat variance")
+	}
 	query := []string{"--stat", f.stat, "--signal", f.sig, "--output", string(globals.Output)}
 	for _, o := range []struct{ flag, value string }{{"--quantile", f.quantile}, {"--bins", f.bins}, {"--patient", f.patient}} {
 		if o.value != "" {

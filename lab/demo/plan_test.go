@@ -191,3 +191,10 @@ func TestALeadThatComesOffIsNamed(t *testing.T) {
 	must.OK(t, err)
 	must.Contains(t, strings.Join(f.warnings, "\n"), "the file also has column 2 (V1); choose another lead with --column")
 }
+
+func TestTheDemoRefusesTheStatisticPatientsBeforeItStarts(t *testing.T) {
+	_, progress, err := demo(t.Context(), t, "0", "--stat", "patients")
+	must.Equal(t, cli.CodeOf(err), cli.Usage)
+	must.Contains(t, err.Error(), "statnet up")
+	must.Equal(t, progress, "")
+}
