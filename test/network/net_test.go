@@ -33,6 +33,8 @@ type Options struct {
 
 	// Policy is that of cluster.yaml; default provision.DefaultPolicy.
 	Policy func(*config.Cluster) []config.Rule
+	// Edit changes cluster.yaml as an operator would by hand; it may be nil.
+	Edit func(*config.Cluster)
 	// Queriers are enrolled; default dr-a.
 	Queriers []string
 	// Timeout applies to the queries that [Net.Request] builds. The default is 30 s; a busy machine
@@ -50,6 +52,10 @@ type Options struct {
 	Absent []string
 	// Early patients take their patches off five minutes before the others.
 	Early []string
+	// Late patients put their patches on ten minutes after the others.
+	Late []string
+	// End is the end of the recordings; default the newest time that can be queried.
+	End time.Time
 	// ECG maps a patient to a text file with 125 samples per second, which replaces the patient's list
 	// of heartbeats.
 	ECG map[string][]byte
@@ -93,8 +99,10 @@ func Start(t testing.TB, opt Options) *Net {
 	opt.Gateways, opt.Servers, opt.Verifiers = cmp.Or(opt.Gateways, 3), cmp.Or(opt.Servers, 3), cmp.Or(opt.Verifiers, 4)
 	opt.Patients = cmp.Or(opt.Patients, 2*opt.Gateways)
 	opt.Timeout = cmp.Or(opt.Timeout, 30*time.Second)
-	// The window ends before the newest epochs, which cannot be queried yet.
-	n := write(t, opt, time.Now().Add(-2*epochSeconds*time.Second).Truncate(epochSeconds*time.Second).UTC())
+	if opt.End.IsZero() { // the window ends before the newest epochs, which cannot be queried yet
+		opt.End = time.Now().Add(-2 * epochSeconds * time.Second).Truncate(epochSeconds * time.Second)
+	}
+	n := write(t, opt, opt.End.UTC())
 	t.Cleanup(n.end)
 	var present []string
 	for id, m := range n.members {
@@ -123,6 +131,11 @@ func write(t testing.TB, opt Options, end time.Time) *Net {
 	n.written = wardtest.Write(t, provision.Spec{
 		Gateways: opt.Gateways, Servers: opt.Servers, Verifiers: opt.Verifiers, Patients: opt.Patients,
 		Addresses: wardtest.Addresses(t, opt.Servers, opt.Verifiers), Queriers: opt.Queriers, Policy: opt.Policy, LogLevel: "debug", Proofs: opt.Proofs,
+		Adjust: func(c *config.Cluster, _ map[string]*config.Node) {
+			if opt.Edit != nil {
+				opt.Edit(c)
+			}
+		},
 		Sources: func(_ int, patient string) []config.Source {
 			if record, ok := opt.Records[patient]; ok {
 				return []config.Source{{Kind: config.SourceWFDB, File: record, Start: end.Add(-recordLead)}}
@@ -143,11 +156,14 @@ func write(t testing.TB, opt Options, end time.Time) *Net {
 
 // heart writes a patient's list and returns its file.
 func (n *Net) heart(patient string) string {
-	worn := history
+	from, worn := n.To.Add(-history), history
+	if slices.Contains(n.opt.Late, patient) {
+		from, worn = from.Add(history/2), history/2
+	}
 	if slices.Contains(n.opt.Early, patient) {
 		worn -= epochSeconds * time.Second
 	}
-	n.hearts[patient] = newHeart(n.t, len(n.hearts)+1, n.To.Add(-history), worn)
+	n.hearts[patient] = newHeart(n.t, len(n.hearts)+1, from, worn)
 	return testkit.Write(n.t, n.File(fmt.Sprintf("list-%d.csv", len(n.hearts))), n.hearts[patient].list)
 }
 
