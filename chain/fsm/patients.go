@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"slices"
+	"time"
 
 	"statnet/chain/record"
 	"statnet/config"
@@ -37,8 +38,8 @@ func (s *State) checkPatientsProvable(q *record.Query) error {
 }
 
 // checkCountedOnce refuses a query of the statistic patients that could count a patient twice or in
-// part, and an audited one outside research. patients are those of its cohort.
-func (cfg *settings) checkCountedOnce(q *record.Query, patients []record.Pseudonym, plan Plan) error {
+// part, and an audited one outside research. patients are those of its cohort, and g is its rule.
+func (cfg *settings) checkCountedOnce(q *record.Query, patients []record.Pseudonym, g grant, plan Plan) error {
 	switch {
 	case !CountsPatients(q):
 		return nil
@@ -52,10 +53,11 @@ func (cfg *settings) checkCountedOnce(q *record.Query, patients []record.Pseudon
 		return refuseByPolicy("P1", "for purpose %q, the statistic patients needs the right to query it of each patient of cohort %q by name; "+
 			"an officer grants that right, or the statistic for purpose research", q.Purpose, q.Cohort)
 	}
+	grain := uint64(g.Grain.Std() / time.Second)
 	for _, p := range patients {
 		if own := cfg.segmentsOf(q, p); len(own) > 1 {
 			return refuseByPolicy("P4", "a patient has two stays in this window, as after a move, and would count twice: "+
-				"query a window that ends by %s or begins from %s on", formatUnix(own[1].From), formatUnix(own[0].To))
+				"query a window that ends by %s or begins from %s on", formatUnix(own[1].From/grain*grain), formatUnix((own[len(own)-2].To+grain-1)/grain*grain))
 		}
 	}
 	return nil

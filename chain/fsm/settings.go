@@ -322,7 +322,7 @@ func (cfg *settings) authorise(querier string, q *record.Query, patients []recor
 			return Plan{}, err
 		}
 	}
-	if err := cfg.checkCountedOnce(q, c.patients, d); err != nil {
+	if err := cfg.checkCountedOnce(q, c.patients, g, d); err != nil {
 		return Plan{}, err
 	}
 	if slices.ContainsFunc(q.Without, func(g record.Gap) bool { return !contains(c.patients, g.Patient) }) {
