@@ -23,14 +23,21 @@ import (
 // $STATNET_BENCH_BASELINE names another binary, that one runs both wards, too.
 func BenchmarkNewWard(b *testing.B) {
 	level.SkipUnlessLong(b, "proof keys of full size")
-	builds := [][2]string{{"this", harness.Binary}}
+	for _, build := range benchedBuilds() {
+		b.Run("empty/"+build.name, func(b *testing.B) { measureWard(b, build.binary, startEmptyWard) })
+		b.Run("trial/"+build.name, func(b *testing.B) { measureWard(b, build.binary, queryTrial) })
+	}
+}
+
+type benchedBuild struct{ name, binary string }
+
+// benchedBuilds returns this build, and the binary that $STATNET_BENCH_BASELINE names, if any.
+func benchedBuilds() []benchedBuild {
+	builds := []benchedBuild{{"this", harness.Binary}}
 	if baseline := os.Getenv("STATNET_BENCH_BASELINE"); baseline != "" {
-		builds = append(builds, [2]string{"baseline", baseline})
+		builds = append(builds, benchedBuild{"baseline", baseline})
 	}
-	for _, build := range builds {
-		b.Run("empty/"+build[0], func(b *testing.B) { measureWard(b, build[1], startEmptyWard) })
-		b.Run("trial/"+build[0], func(b *testing.B) { measureWard(b, build[1], queryTrial) })
-	}
+	return builds
 }
 
 func measureWard(b *testing.B, build string, use func(*homeWard)) {
