@@ -2,7 +2,6 @@ package disclosure
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"statnet/chain/fsm"
@@ -16,28 +15,41 @@ import (
 //  2. Its patients are in no other audited result of this statistic, whatever the window. Ten patients for
 //     one hour, and the same ten with a newcomer for the next, would show whether she is irregular.
 //
-// An exact repeat, which has the same window and epochs, is exempt from both rules. The result is
-// released whole or not at all, and must also pass [Plan] unchanged.
+// An exact repeat, which has the same window and epochs, and proofs if the first had them, is exempt from
+// both rules. The result is released whole or not at all, and must also pass [Plan] unchanged.
 
 // exclusiveResult is a released result of the statistic patients.
 type exclusiveResult struct {
 	id     record.Hash // of its first query
 	window Span
 	sum    Sum
+	proven bool
+}
+
+func exclusiveResultOf(q *fsm.Query, s Sum) exclusiveResult {
+	return exclusiveResult{q.ID, epochsOf(q.Record.Window()), s, q.Proven()}
 }
 
 // addExclusive records a result of the statistic patients that was released to a querier.
 func (h *History) addExclusive(to string, r exclusiveResult) {
 	h.AddResult(to, r.sum, false)
-	if !h.repeatsExclusive(r.window, r.sum) {
+	if !h.repeatsExclusive(r) {
 		h.exclusive = append(h.exclusive, r)
 	}
 }
 
-func (h *History) repeatsExclusive(window Span, s Sum) bool {
-	return slices.ContainsFunc(h.exclusive, func(r exclusiveResult) bool {
-		return r.window == window && maps.EqualFunc(r.sum, s, slices.Equal)
-	})
+func (h *History) repeatsExclusive(next exclusiveResult) bool {
+	return slices.ContainsFunc(h.exclusive, func(r exclusiveResult) bool { return r.isWithin(next) && len(r.sum) == len(next.sum) })
+}
+
+// isWithin reports whether next would repeat r without the patients whom r lacks.
+func (r exclusiveResult) isWithin(next exclusiveResult) bool {
+	for p, spans := range r.sum {
+		if !slices.Equal(spans, next.sum[p]) {
+			return false
+		}
+	}
+	return r.window == next.window && r.proven == next.proven
 }
 
 // withoutExclusive returns the part of s that another statistic may contain. A nil history keeps all of it.
@@ -114,7 +126,7 @@ func tooLittleCover(format string, args ...any) obstacle {
 // obstacleTo returns what forbids the query's result of the statistic patients, if its content is s.
 func (a *audit) obstacleTo(s Sum) obstacle {
 	h, q := a.history, a.query.Record
-	if h != nil && !h.repeatsExclusive(epochsOf(q.Window()), s) {
+	if h != nil && !h.repeatsExclusive(exclusiveResultOf(a.query, s)) {
 		if earlier := h.exclusiveWithPatientOf(s); earlier != (record.Hash{}) {
 			return beside(earlier, "has counted some of these patients, and a patient is in only one result of the statistic patients")
 		}
@@ -142,8 +154,22 @@ func (a *audit) planWhole() *Planned {
 	if len(a.possible) == 0 { // the gateways report that there is no data
 		return p
 	}
-	if x := a.obstacleTo(a.possible); x.refusal != nil {
+	if x := a.obstacleTo(a.expectedContent()); x.refusal != nil {
 		p.Left, p.Near, p.refusal = 0, x.near, x.refusal
 	}
 	return p
+}
+
+// expectedContent returns the content that a query of the statistic patients is planned for. Only an answer shows
+// that a committed patient is erased, so a first attempt that can repeat a result is expected to do so.
+func (a *audit) expectedContent() Sum {
+	if a.history == nil || a.query.Record.After != (record.Hash{}) {
+		return a.possible
+	}
+	for _, r := range a.history.exclusive {
+		if r.isWithin(exclusiveResultOf(a.query, a.possible)) && len(r.sum) >= int(a.query.Minimum) {
+			return r.sum
+		}
+	}
+	return a.possible
 }

@@ -3,6 +3,7 @@
 package disclosure
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -359,4 +360,48 @@ func (c *cluster) checkExclusive(t *testing.T, seed uint64, a, b *fsm.Query) (re
 		}
 	}
 	return 0
+}
+
+// askWithErased is an honest query in which the gateways state that a patient is erased.
+func (c *cluster) askWithErased(t *testing.T, x studyQuery, erased record.Pseudonym) (*fsm.Query, error) {
+	t.Helper()
+	q, err := c.register(x.by, c.recordOf(x), nil)
+	if err != nil {
+		return nil, err
+	}
+	answers := map[string]*record.Answer{}
+	for _, g := range q.Asked {
+		answers[g] = c.AnswerWithout(q.ID, g, record.CauseErased, erased)
+	}
+	list := c.RepliesOf(q.ID, answers)
+	c.lists[sha256.Sum256(list)] = list
+	taken, ok := c.Taken(q.ID, list), false
+	must.Equal(t, taken.ExpectedOutcome().Opened(), true)
+	must.OK(t, c.withLists(func() (err error) { _, ok, err = c.planner.MayDecrypt(c.State, taken, nil); return err }))
+	must.Equal(t, ok, true)
+	c.Settle(q.ID, list)
+	c.Finish(q.ID)
+	return c.Query(q.ID), nil
+}
+
+// A patient withdrew before the first result, and nothing changes afterwards.
+func TestPatientsCanBeRepeatedWithoutAnErasedMember(t *testing.T) {
+	inBothModes(t, "erased", func(t *testing.T, proofs bool) {
+		c := newStudy(t, proofs, "", func(int) []int { return []int{3, 2} })
+		x, erased := studyQuery{doctor, perPatient(), "a", 3, 1}, record.PseudonymOf(c.Cluster.Name, "p-0001")
+		first, err := c.askWithErased(t, x, erased)
+		must.OK(t, err)
+		must.Equal(t, first.Participants(), 11)
+		if _, err := c.askWithErased(t, x, erased); err != nil {
+			t.Errorf("the exact repeat is refused: %v", err)
+		}
+	})
+}
+
+// The first proven epoch of a patient may lack a pair of intervals, which can change her figure alone.
+func TestAProvenResultRepeatsNoUnprovenOne(t *testing.T) {
+	sum, h := Sum{record.Pseudonym{1}: {{0, 12}}}, NewHistory()
+	h.addExclusive(doctor, exclusiveResult{window: Span{0, 12}, sum: sum})
+	must.Equal(t, h.repeatsExclusive(exclusiveResult{window: Span{0, 12}, sum: sum}), true)
+	must.Equal(t, h.repeatsExclusive(exclusiveResult{window: Span{0, 12}, sum: sum, proven: true}), false)
 }

@@ -138,7 +138,7 @@ func (x *Planner) addToHistory(s *fsm.State, h *History, q *fsm.Query) error {
 		return nil
 	}
 	if fsm.CountsPatients(q.Record) {
-		h.addExclusive(q.Querier, exclusiveResult{q.ID, epochsOf(q.Record.Window()), all})
+		h.addExclusive(q.Querier, exclusiveResultOf(q, all))
 		return nil
 	}
 	for _, w := range windowsOf(q.Record) {

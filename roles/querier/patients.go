@@ -23,12 +23,19 @@ const (
 	needsNewKeys  = "ceremony run"
 )
 
-// requireAllMembers gives a query of the statistic patients the size of its cohort as its minimum, unless
-// the request has one. A member whom an audited result lacks can never be added to it.
+// requireAllMembers makes a query of the statistic patients require the present members of its cohort, and
+// those of its window, unless the request has a minimum. A member whom an audited result lacks can never be
+// added to it. The minimum is only a count, so a former member would otherwise stand in for a present one.
 func (q *Querier) requireAllMembers(rec *record.Query, ask Request) {
-	if c, ok := q.Cluster.Cohort(rec.Cohort); ok && fsm.CountsPatients(rec) && ask.MinCohort == 0 {
-		rec.MinCohort = max(1, uint64(len(c.Patients)))
+	if !fsm.CountsPatients(rec) || ask.MinCohort != 0 {
+		return
 	}
+	var members []record.Pseudonym
+	q.Ledger.View(func(s *fsm.State) { members = slices.Clone(s.PatientsOf(rec)) })
+	for _, id := range q.membersOf(rec.Cohort) {
+		members = append(members, record.PseudonymOf(q.Cluster.Name, id))
+	}
+	rec.MinCohort = max(1, uint64(len(record.SortPseudonyms(members))))
 }
 
 // refusedPatientsError returns the error for a refusal that is particular to the statistic patients,

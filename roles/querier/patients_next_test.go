@@ -3,6 +3,7 @@
 package querier
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/roles/querier/explain"
+	"statnet/roles/querier/failure"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
@@ -387,4 +389,24 @@ func TestADryRunOfPatientsPromisesNoResultWithoutCommitments(t *testing.T) {
 	must.OK(t, err)
 	must.Contains(t, f.Partial.String(), "Partial result")
 	must.Equal(t, f.UsesUp, pooledUse)
+}
+
+// p-0012 has left the cohort after the window, and p-0001 is a present member without data.
+func TestAFormerMemberDoesNotStandInForAPresentOne(t *testing.T) {
+	r := newResearch(t, fsmtest.Options{}, researchRule)
+	ask := r.request(stat.Patients, "study", 1)
+	r.Change(func(l *fsmtest.Ledger) {
+		l.Must("operator/op-1", l.Policy(fmt.Sprintf("version: 1\ncohorts: [{id: study, patients: [%s]}, {id: most, patients: [%s]}, {id: few, patients: [%s]}]\npolicy: [%s]\n",
+			patientIDs(11), patientIDs(11), patientIDs(9), researchRule)))
+		l.Cut(20)
+	})
+	r.q.Cluster = r.L.State.Cluster()
+	r.absent = []record.Pseudonym{pseudonymOf("p-0001")}
+	var outcome record.Outcome
+	r.answer = func(id record.Hash, answers map[string]*record.Answer) {
+		outcome = r.L.Taken(id, r.L.RepliesOf(id, answers)).ExpectedOutcome()
+	}
+	_, err := r.run(t, ask)
+	must.Equal(t, errors.Is(err, failure.ErrNoResult), true)
+	must.Equal(t, outcome, record.OutcomeCohortTooSmall)
 }

@@ -80,7 +80,7 @@ func (q *Querier) predictUse(f *Forecast) error {
 	name := fmt.Sprintf("%s (query %s)", q.earlierResult(earlier), shortID(earlier.ID))
 	counted := uint64(len(earlier.IncludedPatients()))
 	switch {
-	case how == mayRepeat && isKnown:
+	case how == mayRepeat && isKnown && counted == uint64(len(p.plan.Patients)):
 		f.UsesUp = "nothing more, because it repeats " + name
 	case how == mayRepeat && counted < p.plan.Minimum:
 		f.UsesUp = fmt.Sprintf("nothing, because it would be refused: it requires %d patients, and can only repeat %s, with --min-cohort %d", p.plan.Minimum, name, counted)
