@@ -126,7 +126,8 @@ func (p patient) isPacked(r Run) bool {
 
 // headRows returns the rows that no epoch orders and that every dump of a change repeats.
 func (p patient) headRows() []row {
-	rows := slices.Concat(p.values(kindErased), p.table(kindLost).rawRows(nil, nil), p.table(kindUnsaved).rawRows(nil, nil))
+	rows := slices.Concat(p.values(kindErased), p.table(kindLost).rawRows(nil, nil), p.table(kindUnsaved).rawRows(nil, nil),
+		p.table(kindCounted).rawRows(nil, nil))
 	budgets := p.s.table(p.b.Tx(), kindBudget).b.Cursor()
 	step := budgets.Prev
 	if later, _ := budgets.Seek(append([]byte(p.id), 1)); later == nil {

@@ -138,7 +138,7 @@ func (l *Loader) loadRows(p patient, in part) error {
 // The kinds of a patient's rows that a dump may have.
 var (
 	dumpedValues = []kind{kindState, kindClosed, kindThinned, kindIndexed, kindCovered, kindErased, kindSince}
-	dumpedTables = slices.Concat(dumpedByTime, dumpedByEpoch, []kind{kindBeats, kindCommits, kindRuns, kindAccepted, kindLost, kindUnsaved})
+	dumpedTables = slices.Concat(dumpedByTime, dumpedByEpoch, []kind{kindBeats, kindCommits, kindRuns, kindAccepted, kindLost, kindUnsaved, kindCounted})
 )
 
 func (l *Loader) putRow(p patient, r row) error {
