@@ -57,12 +57,18 @@ func (g *Gateway) omissionsOf(p *plan, r reading, included bool) ([]record.Omiss
 		return []record.Omission{r.omission(r.span, o.all[0].Cause)}, nil
 	}
 	uncommitted, err := g.uncommittedIn(p, r)
+	var forfeited []record.Span
+	if err == nil {
+		uncommitted, forfeited, err = g.splitForfeited(p, r.segment, uncommitted)
+	}
 	if store.IsUnreadable(err) {
 		uncommitted = []record.Span{r.span}
 	} else if err != nil && !errors.Is(err, store.ErrPatient) {
 		return nil, err
 	}
-	o.add(record.CauseNotCommitted, coarsen(record.Join(uncommitted), max(maxUncommitted/len(p.segments), 1))...)
+	share := maxUncommitted / len(p.segments)
+	o.add(record.CauseNotCommitted, coarsen(record.Join(uncommitted), max(share, 1))...)
+	o.add(record.CauseLost, coarsen(forfeited, max(share, 2))...) // a single span could withhold a segment that the answer opens
 	if !included && r.sums != nil && p.query.Proven() {
 		o.add(record.CauseNoBeats, r.span)
 	}

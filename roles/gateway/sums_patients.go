@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"statnet/chain/fsm"
+	"statnet/chain/record"
 	"statnet/ecg"
 	"statnet/stat"
 	"statnet/store"
@@ -29,4 +30,43 @@ func (p *plan) counts(b ecg.Beat) bool {
 		return b.Flags&(ecg.First|ecg.Quality) == 0
 	}
 	return b.Flags.Accepted()
+}
+
+// splitForfeited divides a segment's uncommitted time into that which a later answer may have, and that to
+// which the gateway can never commit. The statistic patients would wait for the latter for ever, so it is
+// stated as lost. Nothing is forfeited for another statistic, during an import, or without proofs, where a
+// failed source can still resume in its open epochs.
+func (g *Gateway) splitForfeited(p *plan, x segment, uncommitted []record.Span) (awaited, forfeited []record.Span, err error) {
+	if p.spec.Statistic != stat.Patients || !p.query.Proven() || g.collector.Importing(x.id) {
+		return uncommitted, nil, nil
+	}
+	// This is read before the store, so that an epoch that is accepted in between is not taken for lost.
+	from, to := x.epochs()
+	to = max(from, min(to, g.firstCommittable()))
+	closed, err := g.closedThrough(x.id)
+	if err != nil {
+		return nil, nil, err
+	}
+	runs, err := g.Store.Uncommitted(x.id, from, to, endless)
+	if err != nil {
+		return nil, nil, err
+	}
+	if closed < to {
+		runs = append(runs, store.Run{From: max(from, closed), To: to})
+	}
+	never := record.Join(project(runs, spanOf))
+	for _, span := range record.Join(uncommitted) {
+		rest := record.Subtract(span, never...)
+		awaited, forfeited = append(awaited, rest...), append(forfeited, record.Subtract(span, rest...)...)
+	}
+	return awaited, forfeited, nil
+}
+
+// firstCommittable returns the epoch before which no further SAMPLE can be accepted. Expiry follows ledger
+// time, so that a clock which is ahead forfeits nothing.
+func (g *Gateway) firstCommittable() int64 {
+	var now uint64
+	g.Ledger.View(func(s *fsm.State) { now = uint64(s.LedgerTime() / 1000) })
+	expired := epochAt(now) - int64(fsm.MaxSampleAge.Seconds())/record.WindowGrain - 1
+	return max(expired, g.committer.since.Load(), g.committer.decided.Load())
 }

@@ -266,6 +266,60 @@ func TestALaggingGatewayStatesUncommittedTimeUntilItHasCaughtUp(t *testing.T) {
 	}
 }
 
+// omissionOf returns an omission of the first patient. The epochs count from firstEpoch.
+func (s study) omissionOf(from, to int64, cause record.Cause) record.Omission {
+	x := segment{stay: stay{member: member{pseudonym: record.PseudonymOf(s.Config.Cluster.Name, patient)}}}
+	return x.omission(spanOf(store.Run{From: firstEpoch + from, To: firstEpoch + to}), cause)
+}
+
+func TestAnEpochThatIsLostForGoodDoesNotBlockPatients(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := studyOf(t, studyMode{proofs: true}, fsm.Version, 4, store.Batch{patient: recordingOf(sinus, sinus, sinus)})
+		s.accept(t, 1)
+		s.commit(t)
+		s.vote(t, record.CodeInvalid)
+		for range 3 {
+			s.commitAll(t)
+		}
+		a, _ := s.figures(t)
+		must.Equal(t, a.Omissions, []record.Omission{s.omissionOf(1, 2, record.CauseLost)})
+	})
+}
+
+// interrupted returns two epochs of a recording whose import has failed in the second one.
+func interrupted() store.PatientBatch {
+	b := recordingOf(sinus, sinus)
+	b.Beats, b.Until = b.Beats[:450], b.Beats[449].At
+	b.Segments[0].To = b.Until
+	return b
+}
+
+func TestAFailedImportBlocksPatientsUntilItIsRepeated(t *testing.T) {
+	inEveryMode(t, func(t *testing.T, mode studyMode) {
+		s := studyOf(t, mode, fsm.Version, 4, store.Batch{patient: interrupted()})
+		s.commitAll(t)
+		a, _ := s.figures(t)
+		must.Equal(t, a.Omissions, []record.Omission{s.omissionOf(1, 2, record.CauseNotCommitted)})
+		whole := recordingOf(sinus, sinus)
+		whole.DiscardFrom = firstEpoch * microsPerEpoch
+		_, err := s.Store.Append(store.Batch{patient: whole})
+		must.OK(t, err)
+		s.commitAll(t)
+		a, _ = s.figures(t)
+		must.Equal(t, len(a.Omissions), 0)
+	})
+}
+
+func TestAFailedImportIsLostOnceTheGatewayHasCommittedPastIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := studyOf(t, studyMode{proofs: true}, fsm.Version, 4, store.Batch{patient: interrupted(), "p-0002": recordingOf(sinus, sinus, sinus)})
+		s.commitAll(t)
+		s.commitAll(t)
+		a, _ := s.figures(t)
+		must.Equal(t, a.Omissions, []record.Omission{s.omissionOf(1, 2, record.CauseLost)})
+	})
+}
+
 func TestThinningChangesNoPatientsFigure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := studyOf(t, studyMode{}, fsm.Version, 4, mixedRecordings())
