@@ -65,7 +65,7 @@ type Decryption struct {
 // Proofs pins the proving and verifying keys. The zero value means a cluster without proofs.
 type Proofs struct {
 	Manifest Hex    `yaml:"manifest" required:"true" example:"<64 hexadecimal digits>" doc:"SHA-256 of the manifest.json that lists the proving and verifying keys, 32 bytes"`
-	System   string `yaml:"system" enum:"groth16-bn254/1|groth16-bn254/2" next:"groth16-bn254/3" default:"groth16-bn254/1" example:"groth16-bn254/2" doc:"proof system of the keys; /2 also proves rhythm statistics: burden, pauses and the daily profile"`
+	System   string `yaml:"system" enum:"groth16-bn254/1|groth16-bn254/2|groth16-bn254/3" default:"groth16-bn254/1" example:"groth16-bn254/3" doc:"proof system of the keys; /2 adds the rhythm statistics (burden, pauses and the daily profile), and /3 the figures of all intervals and the statistic patients"`
 }
 
 // On reports whether the cluster has proofs.

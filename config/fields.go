@@ -16,7 +16,6 @@ type field struct {
 	def      string // default, as text
 	example  string
 	enum     []string
-	next     []string // further values under the build tag next, which no schema or message lists
 	required bool
 	reload   bool // a running process applies a new value on SIGHUP
 	quoted   bool // must be quoted, because YAML might otherwise read a number
@@ -36,9 +35,6 @@ func fieldsOf(t reflect.Type) []field {
 		f.document = tag.Get("document") == "true"
 		if enum := tag.Get("enum"); enum != "" {
 			f.enum = strings.Split(enum, "|")
-		}
-		if next := tag.Get("next"); next != "" && isNext {
-			f.next = strings.Split(next, "|")
 		}
 		out = append(out, f)
 	}
@@ -133,7 +129,7 @@ func checkEnum(v reflect.Value, key string, f field, ps *Problems) {
 		return
 	}
 	word := fmt.Sprint(v.Interface())
-	if slices.Contains(f.enum, word) || slices.Contains(f.next, word) {
+	if slices.Contains(f.enum, word) {
 		return
 	}
 	if len(f.enum) == 1 {

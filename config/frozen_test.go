@@ -85,7 +85,7 @@ func listKeys(path string, typ reflect.Type) (lines []string) {
 			}
 		}
 		lines = append(lines, line)
-		for value := range strings.FieldsFuncSeq(f.Tag.Get("enum")+"|"+f.Tag.Get("next"), func(r rune) bool { return r == '|' }) {
+		for value := range strings.FieldsFuncSeq(f.Tag.Get("enum"), func(r rune) bool { return r == '|' }) {
 			lines = append(lines, key+" may be "+value)
 		}
 		inner := f.Type

@@ -3,6 +3,7 @@ package wire
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net"
 	"time"
 
@@ -66,10 +67,11 @@ func (c *IssuerClient) Sign(ctx context.Context, node string, a Approval) error 
 // spent even if the response is lost.
 //
 // If join is not nil, it asks the operators to add the node to the roster.
+// ledgerProtocol is as in [DialerConfig].
 //
 // Enrol does not check that cluster.yaml, GENESIS and the certificate belong
 // together. That is checked when the node is opened.
-func Enrol(ctx context.Context, t *pki.Token, request, recordKey []byte, join *JoinRequest, now func() time.Time) (Enrolled, error) {
+func Enrol(ctx context.Context, t *pki.Token, request, recordKey []byte, join *JoinRequest, ledgerProtocol uint64, now func() time.Time) (Enrolled, error) {
 	op := "enrol " + t.Identity.Path() + " at " + t.Issuer
 	ctx, cancel := context.WithTimeout(ctx, enrolTimeout)
 	defer cancel()
@@ -83,7 +85,7 @@ func Enrol(ctx context.Context, t *pki.Token, request, recordKey []byte, join *J
 	if err != nil {
 		return Enrolled{}, err
 	}
-	conn, err := grpcOverConn(raw)
+	conn, err := grpcOverConn(raw, ledgerProtocol)
 	if err != nil {
 		return Enrolled{}, err
 	}
@@ -122,7 +124,7 @@ func Enrol(ctx context.Context, t *pki.Token, request, recordKey []byte, join *J
 
 // grpcOverConn returns a gRPC client that uses raw and never dials again,
 // because a token proof is bound to one connection.
-func grpcOverConn(raw net.Conn) (*grpc.ClientConn, error) {
+func grpcOverConn(raw net.Conn, ledgerProtocol uint64) (*grpc.ClientConn, error) {
 	once := make(chan net.Conn, 1)
 	once <- raw
 	return grpc.NewClient("passthrough:///"+raw.RemoteAddr().String(),
@@ -136,6 +138,7 @@ func grpcOverConn(raw net.Conn) (*grpc.ClientConn, error) {
 				return nil, NewError(CodeUnavailable, "connection to the issuer broke")
 			}
 		}),
+		grpc.WithUserAgent(fmt.Sprintf("%s%d", protocolAgent, ledgerProtocol)),
 		grpc.WithDisableRetry(),
 		grpc.WithDisableServiceConfig(),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(MaxCluster+MaxMessage), grpc.MaxCallSendMsgSize(maxEnrolMessage)),

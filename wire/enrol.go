@@ -37,6 +37,7 @@ type EnrolRequest struct {
 	Exporter  []byte // TLS exporter value of the connection; computed locally, not sent
 
 	Join, JoinProof []byte // see VerifyJoin; empty from older builds
+	LedgerProtocol  uint64 // see PeerProtocol; 0 from builds before protocol version 8
 }
 
 // Enrolled is the issuer's response to an enrolment: what a node needs to
@@ -161,7 +162,7 @@ func enrolMethod(h EnrolHandler) func(context.Context, *pb.EnrolRequest) (*pb.En
 			return nil, err
 		}
 		e, err := h.Enrol(ctx, EnrolRequest{Token: r.GetToken(), Request: r.GetRequest(), RecordKey: r.GetRecordKey(), Proof: r.GetProof(), Exporter: exporter,
-			Join: r.GetJoin(), JoinProof: r.GetJoinProof()})
+			Join: r.GetJoin(), JoinProof: r.GetJoinProof(), LedgerProtocol: PeerProtocol(ctx)})
 		return &pb.EnrolResponse{Certificate: e.Certificate, Cluster: e.Cluster, Genesis: e.Genesis, RenewAddress: e.RenewAddress, Seal: e.Seal, Join: e.join, JoinSeal: e.joinSeal}, err
 	}
 }

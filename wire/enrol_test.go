@@ -67,13 +67,13 @@ var someKey = bytes.Repeat([]byte{7}, recordKeySize)
 
 func TestEnrol(t *testing.T) {
 	f := startIssuer(t, nil)
-	e, err := Enrol(t.Context(), f.token, []byte("request"), someKey, nil, time.Now)
+	e, err := Enrol(t.Context(), f.token, []byte("request"), someKey, nil, 8, time.Now)
 	must.OK(t, err)
 	if string(e.Cluster) != "cluster" || string(e.Genesis) != "genesis" || e.RenewAddress != "a:1" || e.Issuer.Path() != "operator/op-1" || !bytes.Equal(e.Root, testCA().RootPEM()) {
 		t.Errorf("Enrol = %+v", e)
 	}
 	// Another secret: it reaches the issuer, and gets nothing.
-	_, err = Enrol(t.Context(), tokenAt(t, f.token.Issuer), []byte("request"), someKey, nil, time.Now)
+	_, err = Enrol(t.Context(), tokenAt(t, f.token.Issuer), []byte("request"), someKey, nil, 8, time.Now)
 	wantCode(t, "a token that the issuer does not know", err, CodeNotAllowed)
 }
 
@@ -82,7 +82,7 @@ func TestNewcomerSendsNothingToAnotherRoot(t *testing.T) {
 	f := startIssuer(t, nil)
 	wrong := *f.token
 	wrong.Root = [32]byte{1}
-	_, err := Enrol(t.Context(), &wrong, []byte("request"), someKey, nil, time.Now)
+	_, err := Enrol(t.Context(), &wrong, []byte("request"), someKey, nil, 8, time.Now)
 	if err == nil || !strings.Contains(err.Error(), "did not show the root") {
 		t.Errorf("Enrol with another root: %v", err)
 	}
@@ -101,7 +101,7 @@ func TestChangedAnswersAreRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := startIssuer(t, nil)
 			f.answer = change
-			_, err := Enrol(t.Context(), f.token, []byte("request"), someKey, nil, time.Now)
+			_, err := Enrol(t.Context(), f.token, []byte("request"), someKey, nil, 8, time.Now)
 			wantCode(t, "Enrol", err, CodeBadAnswer)
 		})
 	}
@@ -110,7 +110,7 @@ func TestChangedAnswersAreRefused(t *testing.T) {
 // A man in the middle cannot reuse a proof on another connection.
 func TestProofIsWorthNothingOnAnotherConnection(t *testing.T) {
 	f := startIssuer(t, nil)
-	_, err := Enrol(t.Context(), f.token, []byte("request"), someKey, nil, time.Now)
+	_, err := Enrol(t.Context(), f.token, []byte("request"), someKey, nil, 8, time.Now)
 	must.OK(t, err)
 	n := f.seen[0]
 	err = rawEnrol(t, f.token, &pb.EnrolRequest{Token: n.Token, Request: n.Request, RecordKey: n.RecordKey, Proof: n.Proof})
@@ -179,13 +179,13 @@ func TestListenerForNewcomersServesNothingElse(t *testing.T) {
 }
 
 func TestEnrolEndsWithoutAnIssuer(t *testing.T) {
-	_, err := Enrol(t.Context(), tokenAt(t, testkit.Address(t)), []byte("request"), someKey, nil, time.Now)
+	_, err := Enrol(t.Context(), tokenAt(t, testkit.Address(t)), []byte("request"), someKey, nil, 8, time.Now)
 	wantCode(t, "no listener", err, CodeUnavailable)
 	// An issuer that accepts the connection and never responds.
 	silent := testkit.Listen(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	time.AfterFunc(50*time.Millisecond, cancel)
-	if _, err = Enrol(ctx, tokenAt(t, silent.Addr().String()), []byte("request"), someKey, nil, time.Now); err == nil || !errors.Is(ctx.Err(), context.Canceled) {
+	if _, err = Enrol(ctx, tokenAt(t, silent.Addr().String()), []byte("request"), someKey, nil, 8, time.Now); err == nil || !errors.Is(ctx.Err(), context.Canceled) {
 		t.Errorf("a silent issuer: %v", err)
 	}
 }
@@ -257,7 +257,7 @@ func TestJoinRequestsAreWellFormed(t *testing.T) {
 func TestWhatANodeSaysOfItselfIsProved(t *testing.T) {
 	f := startIssuer(t, nil)
 	asks := JoinRequest{Node: "verifier/v9", Address: "v9.example:7100"}
-	_, err := Enrol(t.Context(), f.token, []byte("request"), someKey, &asks, time.Now)
+	_, err := Enrol(t.Context(), f.token, []byte("request"), someKey, &asks, 8, time.Now)
 	must.OK(t, err)
 	n := f.seen[0]
 	if got, ok, err := n.VerifyJoin(f.token); !ok || err != nil || got.Address != asks.Address {
@@ -279,7 +279,7 @@ func TestWhatANodeSaysOfItselfIsProved(t *testing.T) {
 			e.SetFiled(f.token, f.seen[len(f.seen)-1].Exporter, JoinRequest{Node: "gateway/gw-9", Patients: []string{"p-1"}})
 			change(e)
 		}
-		e, err := Enrol(t.Context(), f.token, []byte("request"), someKey, &asks, time.Now)
+		e, err := Enrol(t.Context(), f.token, []byte("request"), someKey, &asks, 8, time.Now)
 		if name == "whole" && (err != nil || e.Filed == nil || len(e.Filed.Patients) != 1) {
 			t.Errorf("Enrol = %+v, %v", e.Filed, err)
 		} else if name != "whole" {

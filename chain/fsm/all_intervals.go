@@ -22,7 +22,7 @@ const maxAllDays = stat.MaxAllEpochs * stat.EpochSeconds / (24 * 3600)
 func (s *State) checkAllCounted(q *record.Query) error {
 	spec, _ := stat.ParseSpec(q.Statistic, q.Params) // authorise refuses a malformed one
 	switch {
-	case !spec.All, !AllIntervals.IsKnown(): // and a parameter that this build must not know
+	case !spec.All:
 		return nil
 	case !s.Has(AllIntervals):
 		return refuse(Malformed, "the ledger awaits its upgrade; see statnet status")

@@ -92,13 +92,10 @@ func (s *State) NewestProofSystem() string {
 
 // checkProofSystemIn refuses a GENESIS or ROSTER whose proof system a protocol version lacks.
 func checkProofSystemIn(version uint64, t record.Type, system string) error {
-	switch {
-	case system != record.ProofAllIntervals, ThirdProofSystem.In(version):
-		return nil
-	case ThirdProofSystem.IsKnown():
+	if system == record.ProofAllIntervals && !ThirdProofSystem.In(version) {
 		return refuse(Malformed, "%s: proof system %q needs protocol version %d, the ledger has %d", t, system, ThirdProofSystem.Since(), version)
 	}
-	return refuse(Malformed, "%s: proof system %q", t, system)
+	return nil
 }
 
 // checkNextProofSystem refuses a ROSTER whose keys cannot follow the current ones.

@@ -5,6 +5,11 @@ import (
 	"fmt"
 )
 
+// Version is the newest ledger protocol version that this build implements. GENESIS names a
+// ledger's first version, and a ROSTER of kind 2 upgrades it. A leaf is always validated under the
+// version in force at its index. Stored fields and JSON output call the version "rules".
+const Version = 8
+
 // Feature is a part of the ledger protocol that older versions lack. Its value is the version since
 // which it holds, and must not change once that version is released.
 //
@@ -78,9 +83,6 @@ const (
 	// ThirdProofSystem means that a ROSTER may activate keys of [record.ProofAllIntervals].
 	ThirdProofSystem Feature = 8
 )
-
-// IsKnown reports whether this build implements f. No output may mention a feature that it lacks.
-func (f Feature) IsKnown() bool { return f.In(Version) }
 
 // Since returns the first protocol version that has f, for use in messages.
 func (f Feature) Since() uint64 { return uint64(f) }

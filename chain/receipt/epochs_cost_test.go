@@ -50,7 +50,7 @@ func (r repeater) VerifyBatch(items []zk.Item) ([]int, error) {
 }
 
 func newRepeater(b *testing.B) repeater {
-	keys, in := epochKeys(b), zk.EpochInput{Epoch: 1, Observed: 300, Rhythm: true}
+	keys, in := epochKeys(b), zk.EpochInput{Epoch: 1, Observed: 300, Rhythm: true, All: true}
 	st := zk.EpochStatement{Origin: "origin", Gateway: gateway1, ComOld: zk.GenesisCommitment(), ComNew: orFatal(zk.State{}.Apply(in))(b).Commit(), Epoch: 1}
 	return repeater{keys, zk.Item{Statement: st, Proof: orFatal(keys.ProveEpoch(b.Context(), st, zk.EpochWitness{Input: in}))(b)}}
 }

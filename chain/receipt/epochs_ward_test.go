@@ -165,7 +165,7 @@ func (w *epochWard) sample(gateway string, epoch uint64, how string) (s *record.
 
 func (w *epochWard) prove(gateway string, stay stayOf, c *record.Commitment, epoch uint64, lies bool) []byte {
 	old := w.states[stay]
-	in := zk.EpochInput{Epoch: uint32(epoch), Observed: 300, Rhythm: true, Beats: []zk.Beat{{RR: 800, Gap: epoch*300_000 - old.LastTS}, {RR: 810}}}
+	in := zk.EpochInput{Epoch: uint32(epoch), Observed: 300, Rhythm: true, All: w.keys != nil, Beats: []zk.Beat{{RR: 800, Gap: epoch*300_000 - old.LastTS}, {RR: 810}}}
 	copy(in.Rho[:], c.Commitment)
 	end := orFatal(old.Apply(in))(w.T)
 	st := zk.EpochStatement{Origin: w.State.Origin(), Gateway: gateway, Pseudonym: c.Patient, ComOld: old.Commit(), ComNew: end.Commit(), EpochOld: old.Epoch, Epoch: end.Epoch}

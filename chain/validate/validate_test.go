@@ -201,9 +201,6 @@ func TestTheSizeOfACourseFollowsTheProtocol(t *testing.T) {
 		int(fsm.NotesV3):      func(epochs int) int { return 1024 + 427*epochs + 1136 },
 		int(fsm.AllIntervals): func(epochs int) int { return 1024 + 444*epochs + 1136 },
 	} {
-		if protocol > fsm.Version {
-			continue
-		}
 		l := fsmtest.Keyed(t, fsmtest.Options{Protocol: protocol})
 		j := &validate.Validator{Origin: l.State.Origin(), Query: l.Query(l.Ask(l.QueryRecord()))}
 		q := fsmtest.Asking(j.Query.Record, stat.Course, 0)

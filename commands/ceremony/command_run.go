@@ -6,7 +6,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node"
@@ -50,9 +49,6 @@ are activated at once, provided that the nodes accept them.`,
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "manifest %x\nleaf %d\nOK: results have proofs for data recorded from %s on\n",
 				body.Manifest, leaf, time.Unix(int64(body.From), 0).Format(minuteLayout))
-			if !fsm.ThirdProofSystem.IsKnown() {
-				return nil
-			}
 			if err := printAllIntervals(cmd.Context(), n, leaf, cmd.OutOrStdout()); err != nil {
 				progressPrinter(cmd)("warning: the keys are active, but the ledger could not be read again: " + err.Error())
 			}

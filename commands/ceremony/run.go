@@ -69,9 +69,6 @@ func printConsequences(progress func(string), cluster *config.Cluster, system st
 	if !cluster.Proofs.On() {
 		progress("warning: data recorded more than " + config.Duration(since).String() + " before the ceremony ends can no longer be queried afterwards; see --since")
 	}
-	if !fsm.ThirdProofSystem.IsKnown() {
-		return
-	}
 	if cluster.Proofs.On() {
 		progress("warning: a gateway that is offline when the ceremony ends can lose the five minutes that it has signed but not yet sent")
 	}

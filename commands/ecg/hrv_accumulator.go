@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"statnet/chain/fsm"
 	"statnet/ecg"
 	"statnet/ecg/event"
 	"statnet/ecg/screen"
@@ -130,11 +129,8 @@ func (f *hrvAccumulator) addToAll(b, before ecg.Beat) {
 	}
 }
 
-// allIntervals returns the figures of all intervals, or nil in a build whose queries lack them.
+// allIntervals returns the figures of all intervals.
 func (f *hrvAccumulator) allIntervals() *stat.AllIntervals {
-	if !fsm.AllIntervals.IsKnown() {
-		return nil
-	}
 	return stat.Moments{N: f.all.N, S1: f.all.S1, S2: f.all.S2, M: f.all.M, D2: f.all.D2}.Figures()
 }
 

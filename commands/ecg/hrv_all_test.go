@@ -4,11 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"statnet/chain/fsm"
 	"statnet/test/must"
 )
 
-func TestHRVShowsAllIntervalsIfQueriesDo(t *testing.T) {
+func TestHRVShowsAllIntervalsInEveryFormat(t *testing.T) {
 	path := written(t, "rr.csv", "rr_ms\n"+strings.Repeat("500\n1200\n", 100))
 	for format, texts := range map[string][]string{
 		"table": {"Variance, all intervals  123115.6 ms²", "RMSSD, all intervals     700.0 ms", "except in the rows"},
@@ -16,7 +15,7 @@ func TestHRVShowsAllIntervalsIfQueriesDo(t *testing.T) {
 		"json":  {`"all_intervals"`},
 	} {
 		for _, text := range texts {
-			must.ContainsIf(t, mustRun(t, "hrv", path, "--output", format), text, fsm.AllIntervals.IsKnown())
+			must.Contains(t, mustRun(t, "hrv", path, "--output", format), text)
 		}
 	}
 }

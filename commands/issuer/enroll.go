@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
@@ -210,7 +211,7 @@ func redeemToken(ctx context.Context, t *pki.Token, tlsKeyFile string, record *p
 	if err != nil {
 		return wire.Enrolled{}, err
 	}
-	got, err := wire.Enrol(ctx, t, request, record.Public(), sent, time.Now)
+	got, err := wire.Enrol(ctx, t, request, record.Public(), sent, fsm.Version, time.Now)
 	if err != nil {
 		return got, explain(t, err)
 	}

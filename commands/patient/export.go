@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"statnet/chain/fsm"
 	"statnet/ecg"
 	"statnet/ecg/event"
 	"statnet/ecg/strip"
@@ -143,10 +142,8 @@ func writeSums(st records, id string, t *tables) error {
 	for k := range stat.NumBins {
 		head = append(head, fmt.Sprintf("intervals from %d ms", stat.BinEdge(k)))
 	}
-	if fsm.AllIntervals.IsKnown() {
-		head = append(head, "all intervals", "sum of all intervals (ms)", "sum of squares of all intervals (ms²)", "pairs of all intervals",
-			"sum of squared differences of all intervals (ms²)")
-	}
+	head = append(head, "all intervals", "sum of all intervals (ms)", "sum of squares of all intervals (ms²)", "pairs of all intervals",
+		"sum of squared differences of all intervals (ms²)")
 	return st.EachSum(id, func(sum store.Sum) error {
 		from, to, s, rate := sum.From, sum.To, sum.Added, ""
 		if s.N > 0 {
@@ -162,10 +159,7 @@ func writeSums(st records, id string, t *tables) error {
 
 // allIntervalCells returns the sums of all intervals. The cells are empty where they were not counted.
 func allIntervalCells(sum store.Sum) []any {
-	switch all := sum.Added.All; {
-	case !fsm.AllIntervals.IsKnown():
-		return nil
-	case sum.HasAll:
+	if all := sum.Added.All; sum.HasAll {
 		return []any{all.N, all.S1, all.S2, all.M, all.D2}
 	}
 	return []any{"", "", "", "", ""}

@@ -85,7 +85,7 @@ officer's key cannot be revoked.
 server that is lost for good; a threshold of the surviving servers, the officers and
 the operators must all sign.
 
-A protocol upgrade needs no proposal: ` + upgradeIsAutomatic() + `.`,
+A protocol upgrade needs no proposal: ` + upgradeIsAutomatic + `.`,
 		Example: "  statnet roster propose --remove gateway/gw-1 --reason 'stolen' --out gw-1.json --config op-1/node.yaml\n" +
 			"  statnet roster propose --cosign-key v1=<64 hex> --out v1.json --config op-1/node.yaml",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -141,7 +141,7 @@ A protocol upgrade needs no proposal: ` + upgradeIsAutomatic() + `.`,
 	f.IntVar(&verifiers.Q, "quorum", -1, "number of verifiers that must sign (default: unchanged)")
 	f.Uint64Var(&verifiers.Effective, "effective", 0, "ledger size at which the new verifiers take over (default: the next checkpoint)")
 	f.BoolVar(&verifiers.Force, "force", false, "abort open queries, if there are any")
-	f.Uint64Var(&protocol, "rules", 0, "obsolete; a protocol upgrade needs no proposal: "+upgradeIsAutomatic())
+	f.Uint64Var(&protocol, "rules", 0, "obsolete; a protocol upgrade needs no proposal: "+upgradeIsAutomatic)
 	_ = f.MarkHidden("rules")
 	return cmd
 }

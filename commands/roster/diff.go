@@ -23,7 +23,7 @@ func (b body) changes(s *fsm.State) (lines []string) {
 	case Server:
 		lines = serverChanges(s, b.roster)
 	case Protocol:
-		lines = []string{"a protocol upgrade needs no proposal or signature: " + upgradeIsAutomatic()}
+		lines = []string{"a protocol upgrade needs no proposal or signature: " + upgradeIsAutomatic}
 	default:
 		lines = memberChanges(s, b.roster)
 	}

@@ -88,12 +88,7 @@ func (c MemberChange) body(s *fsm.State) (body, error) {
 }
 
 // upgradeIsAutomatic says why a protocol upgrade is no longer proposed, as it was in older builds.
-func upgradeIsAutomatic() string {
-	if fsm.AllIntervals.IsKnown() { // the first version that waits for the other nodes too
-		return "it starts automatically once the nodes are updated"
-	}
-	return "it starts automatically once the verifiers are updated"
-}
+const upgradeIsAutomatic = "it starts automatically once the nodes are updated"
 
 // upgradeChange returns a proposal that needs no signature. It exists for scripts written for older
 // builds, which propose and approve an upgrade and expect each step to succeed.

@@ -13,6 +13,9 @@ const (
 	System3 = "groth16-bn254/3" // has smaller circuits, and adds all intervals and the patients' figures
 )
 
+// System is the proof system of new keys.
+const System = System3
+
 // systems lists the proof systems by version, from 1.
 var systems = []string{System1, System2, System3}
 

@@ -12,7 +12,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/ecg"
 	"statnet/roles/node/provision"
@@ -45,7 +44,7 @@ func fillStore(file, origin, patient string, gateway, rows int, from time.Time) 
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return h, err
 	}
-	st, err := store.Open(file, store.Options{Cluster: origin, CountAll: fsm.AllIntervals.IsKnown()})
+	st, err := store.Open(file, store.Options{Cluster: origin, CountAll: true})
 	if err != nil {
 		return h, err
 	}

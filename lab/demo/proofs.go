@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path"
 	"path/filepath"
 	"sync"
 	"time"
@@ -20,25 +21,17 @@ import (
 // test keys, so that tests can share them.
 const cacheVariable = "STATNET_ZK_CACHE"
 
-// KeyCache returns the folder in which test keys are cached between runs.
+// KeyCache returns the folder in which test keys are cached between runs. In the user's cache each proof
+// system has its own, because a cluster of demo --keep goes on reading the keys with which it began.
 func KeyCache() (string, error) {
 	if dir := os.Getenv(cacheVariable); dir != "" {
-		return filepath.Abs(filepath.Clean(dir) + cacheSuffix())
+		return filepath.Abs(dir)
 	}
 	base, err := os.UserCacheDir()
 	if err != nil {
 		return "", fmt.Errorf("find a folder for the test keys, e.g. %s=/var/tmp/statnet-proofs: %w", cacheVariable, err)
 	}
-	return filepath.Join(base, "statnet", "proofs") + cacheSuffix(), nil
-}
-
-// cacheSuffix gives a build with the tag next its own folder. [zk.Insecure] would otherwise replace
-// the keys that another build is using.
-func cacheSuffix() string {
-	if zk.System == zk.System3 {
-		return "-next"
-	}
-	return ""
+	return filepath.Join(base, "statnet", "proofs", path.Base(zk.System)), nil
 }
 
 // TestKeys runs a single-party trusted setup under dir unless its keys are

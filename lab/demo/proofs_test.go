@@ -20,11 +20,11 @@ func TestKeyCache(t *testing.T) {
 	t.Setenv("HOME", "/home/me")
 	base, err := os.UserCacheDir()
 	must.OK(t, err)
-	if dir, err := KeyCache(); err != nil || dir != filepath.Join(base, "statnet", "proofs")+cacheSuffix() {
+	if dir, err := KeyCache(); err != nil || dir != filepath.Join(base, "statnet", "proofs", "3") {
 		t.Errorf("KeyCache = %s, %v, want a folder below %s", dir, err, base)
 	}
 	t.Setenv(cacheVariable, "keys")
-	if dir, err := KeyCache(); err != nil || !filepath.IsAbs(dir) || filepath.Base(dir) != "keys"+cacheSuffix() {
+	if dir, err := KeyCache(); err != nil || !filepath.IsAbs(dir) || filepath.Base(dir) != "keys" {
 		t.Errorf("KeyCache = %s, %v, want the folder that is named, absolute", dir, err)
 	}
 }

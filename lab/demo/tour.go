@@ -3,6 +3,7 @@ package demo
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -193,12 +194,16 @@ func (t *tour) showFalseSum(ctx context.Context, attack *trial) error {
 	return t.quoteRows(out.text, "RR variance", "gateways", "excluded")
 }
 
+// beyondTheLine matches the parts of an audited result that do not fit on its line: the figures of all
+// intervals, and the window.
+var beyondTheLine = regexp.MustCompile(`, \w+ of all intervals is [^,]+|, from .*`)
+
 func (t *tour) showReceipt(ctx context.Context) error {
 	t.heading("5. Every node has stopped. The receipt yields that figure again, offline.")
 	out, err := t.command(ctx, provision.DefaultQuerier, cli.OK, "ledger", "verify", tourReceipt, "--reverify")
 	if err != nil {
 		return err
 	}
-	text := strings.ReplaceAll(out.text, ", from ", "\n") // the result's window does not fit on its line
+	text := beyondTheLine.ReplaceAllString(out.text, "")
 	return t.quoteLines(text, "ok  proofs", "ok  epochs: all", "ok  result")
 }

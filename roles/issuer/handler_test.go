@@ -3,6 +3,7 @@ package issuer
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,6 +14,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"statnet/chain/fsm"
 	"statnet/crypto/pki"
 	"statnet/roles/node/provision"
 	"statnet/test/must"
@@ -71,7 +73,7 @@ func (o *office) ask(tok *pki.Token, change func(*wire.EnrolRequest)) error {
 	if err != nil {
 		return err
 	}
-	n := wire.EnrolRequest{Token: tok.Lookup(), Request: request, RecordKey: bytes.Repeat([]byte{7}, 32), Exporter: bytes.Repeat([]byte{8}, 32)}
+	n := wire.EnrolRequest{Token: tok.Lookup(), Request: request, RecordKey: bytes.Repeat([]byte{7}, 32), Exporter: bytes.Repeat([]byte{8}, 32), LedgerProtocol: fsm.Version}
 	n.Proof = tok.Proof(n.Request, n.RecordKey, n.Exporter)
 	if change != nil {
 		change(&n)
@@ -126,6 +128,16 @@ func TestHandlerRefuses(t *testing.T) {
 	if err := o.ask(tq, nil); err == nil || !strings.Contains(err.Error(), "signs for gateway, server, verifier, operator, not for a querier") {
 		t.Errorf("a role that is not issued here: %v", err)
 	}
+}
+
+func TestAnOlderBuildEnrolsOnlyInAClusterThatItCanRead(t *testing.T) {
+	o, released := startOffice(t), func(n *wire.EnrolRequest) { n.LedgerProtocol = 0 }
+	tok := o.token(t, "gateway/gw-9")
+	must.Contains(t, fmt.Sprint(o.ask(tok, released)), "install the newest statnet on it")
+	must.OK(t, o.ask(tok, nil)) // the token is not spent
+
+	o.node.FoundedWith = 7
+	must.OK(t, o.ask(o.token(t, "gateway/gw-8"), released))
 }
 
 // Of concurrent enrolments with one token, exactly one succeeds.

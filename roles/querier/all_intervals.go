@@ -18,7 +18,7 @@ import (
 // addAllIntervals adds all=1 to a request and to rec.Params, or else notes in the request why not.
 func (q *Querier) addAllIntervals(rec *record.Query, ask Request) Request {
 	ask.whyNotAll = ""
-	if !ask.Spec.OffersAll() || !fsm.AllIntervals.IsKnown() {
+	if !ask.Spec.OffersAll() {
 		return ask
 	}
 	if ask.attempts != nil && len(ask.attempts.uncounted) > 0 {

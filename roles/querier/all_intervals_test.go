@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
@@ -38,8 +37,8 @@ func TestAVarianceUnderProtocol7HasNoNewFigures(t *testing.T) {
 	must.ContainsIf(t, printedAs(t, cli.JSON, q.output(a)), "all_intervals", false)
 	for _, format := range []cli.Format{cli.Table, cli.CSV, cli.JSON} {
 		text := printedAs(t, format, q.output(a))
-		must.ContainsIf(t, text, "all intervals", fsm.AllIntervals.IsKnown())
-		must.ContainsIf(t, text, "the ledger awaits its upgrade", fsm.AllIntervals.IsKnown())
+		must.Contains(t, text, "all intervals")
+		must.Contains(t, text, "the ledger awaits its upgrade")
 	}
 }
 

@@ -82,6 +82,11 @@ func studiesToFreeze() map[string]study {
 		"named":         {spec: rr(stat.StdDev), named: []string{"p-0003", "p-0001"}},
 		"named profile": {spec: rr(stat.Profile), named: []string{"p-0001"}},
 		"patients":      {spec: rr(stat.Patients)},
+
+		// Since protocol version 8, these statistics also have the sums of all intervals.
+		"variance, all intervals": {spec: rr(stat.Variance)},
+		"stddev, all intervals":   {spec: rr(stat.StdDev)},
+		"course, all intervals":   {spec: rr(stat.Course)},
 	}
 	for _, s := range stat.Statistics() {
 		spec := rr(s)

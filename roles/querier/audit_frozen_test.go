@@ -68,7 +68,8 @@ func TestFrozenReceiptsAreConfirmed(t *testing.T) {
 			must.ContainsIf(t, verdict, "result: it is partial", name == "partial")
 			must.ContainsIf(t, verdict, "ms2, PARTIAL, for cohort", name == "partial")
 			must.ContainsIf(t, verdict, "PARTIAL", name == "partial")
-			must.ContainsIf(t, verdict, "SDNN", name == "stddev" || name == "named")
+			must.ContainsIf(t, verdict, "SDNN", name == "stddev" || name == "named" || name == "stddev, all intervals")
+			must.ContainsIf(t, verdict, "RMSSD of all intervals is ", name == "variance, all intervals" || name == "stddev, all intervals")
 			must.ContainsIf(t, verdict, "ms, for 2 patients (p-0001, p-0003), from 2026-11-18T11:00:00Z to 2026-11-18T12:00:00Z", name == "named")
 			must.ContainsIf(t, string(r.Result), "a patient moved", name == "moved")
 		})
@@ -126,7 +127,7 @@ func TestNoFigureOfAFrozenReceiptCanBeChanged(t *testing.T) {
 				changed++
 				verdict, err := r.auditWith(forged)
 				must.Lacks(t, verdict, "ok  result")
-				isOfPatient := name == "course" && strings.HasPrefix(path, "/value/")
+				isOfPatient := strings.HasPrefix(name, "course") && strings.HasPrefix(path, "/value/")
 				if isOfPatient && !exactInTrend.MatchString(path) {
 					must.Contains(t, verdict, "result: not confirmed")
 				} else if f, ok := receipt.AsFailure(err); !ok || f.Item == "result.json" {

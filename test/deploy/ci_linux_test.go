@@ -15,7 +15,7 @@ import (
 
 // ciTargets are the make targets of a whole run of .ci/run, in alphabetical order.
 var ciTargets = strings.Fields(`alerts arm64 bluez browser fhir generate lint lintian quickstart race release
-	test test-clusters test-next test-packages test-proofs test32`)
+	test test-clusters test-packages test-proofs test32`)
 
 // recordingMake stands in for make. It appends its target to $CALLS, fails if $FAILING names it, and changes a file if
 // $CHANGING does.

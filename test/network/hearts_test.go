@@ -70,15 +70,22 @@ func (h heart) totals(from, to int64) (all stat.Totals) {
 	return all
 }
 
-// sums adds the accepted beats of the epochs [from, to) in the plainest way.
+// sums adds the beats of the epochs [from, to) in the plainest way.
 func (h heart) sums(from, to int64) stat.Totals {
 	var t stat.Totals
 	if len(h.beats) == 0 { // the patient has an ECG instead
 		return t
 	}
 	var prev int32
-	for _, b := range h.beats {
+	for i, b := range h.beats {
 		inside := b.At/microsPerEpoch >= from && b.At/microsPerEpoch < to
+		if inside && b.IsInAll() {
+			t.All.N, t.All.S1, t.All.S2 = t.All.N+1, t.All.S1+uint64(b.RR), t.All.S2+uint64(b.RR*b.RR)
+			if i > 0 && b.PairsInAll(h.beats[i-1]) {
+				d := b.RR - h.beats[i-1].RR
+				t.All.M, t.All.D2 = t.All.M+1, t.All.D2+uint64(d*d)
+			}
+		}
 		switch {
 		case b.Flags.Accepted():
 			if inside {

@@ -22,7 +22,7 @@ func Main(m *testing.M, binary *string) (code int) {
 	}
 	defer os.RemoveAll(dir)
 	*binary = filepath.Join(dir, "statnet")
-	if err := Build("statnet", "", *binary, ownFlags...); err != nil {
+	if err := Build("statnet", "", *binary); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}

@@ -98,9 +98,7 @@ func TestExportsStayTheSame(t *testing.T) {
 		must.OK(t, commands.Run(t.Context(), args, io.Discard, io.Discard))
 		want := readTree(t, filepath.Join(dir, e.gateway, e.patient))
 		delete(want, "gateways.csv")
-		if fsm.AllIntervals.IsKnown() {
-			want["sums.csv"] = withUncountedColumns(want["sums.csv"])
-		}
+		want["sums.csv"] = withUncountedColumns(want["sums.csv"])
 		must.Equal(t, readTree(t, again), want)
 	}
 }

@@ -14,6 +14,22 @@ var ledgerFaults = []Fault{
 	{"an upgrade does not wait for a gateway that has not called", "roles/verifier",
 		"case !hasCalled && isAlwaysAwaited(m):", "case false:", "roles/verifier", "TestWhichNodesAnUpgradeAwaits"},
 
+	// The sums of all intervals.
+	{"protocol version 7 refuses all=1 for another reason than its releases", "chain/fsm",
+		"case !s.Has(AllIntervals):", "case false:", "chain/fsm", "TestProtocol7RefusesAllIntervals"},
+	{"older proof keys allow all=1", "chain/fsm",
+		"case !s.CountsAll():", "case false:", "chain/fsm", "TestOlderProofKeysGiveNoNewSums"},
+	{"a window with all=1 may begin before the counting", "chain/fsm",
+		"case q.From < s.AllFrom():", "case false:", "chain/fsm", "TestAWindowBeforeTheNewKeysHasNoNewSums"},
+	{"a window with all=1 may be longer than 35 days", "chain/fsm",
+		"case q.To-q.From > stat.MaxAllEpochs*stat.EpochSeconds:", "case false:", "chain/fsm", "TestAllIntervalsCoverAtMost35Days"},
+	{"a grant of variance alone allows an audited all=1", "chain/fsm",
+		"if !spec.All || slices.Contains(g.Statistics, string(stat.RMSSD)) {", "if !spec.All || slices.Contains(g.Statistics, string(spec.Statistic)) {", "chain/fsm", "TestTheUpgradeWidensNoAuditedGrant"},
+	{"a gateway answers all=1 without having counted", "roles/gateway",
+		"if x.lacksAll || lacksAccepted {", "if x.lacksAll && lacksAccepted && false {", "roles/gateway", "TestAGatewayThatLacksAllIntervalsSaysSoAndSpendsNothing"},
+	{"older proof keys may replace those that prove all=1", "chain/fsm",
+		"now == record.ProofAllIntervals && system != now {", "now == record.ProofAllIntervals && false {", "chain/fsm", "TestOlderKeysCannotReturn"},
+
 	// Raft and Byzantine leaders.
 	{"no applied check: entries that were applied can be overwritten", "chain/raftstore",
 		"if l.Index <= s.applied.Load() {", "if l.Index <= s.applied.Load() && false {", "chain/raftstore", "TestAppliedCannotBeReplaced"},

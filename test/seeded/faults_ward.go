@@ -46,7 +46,7 @@ var wardFaults = []Fault{
 	{"a verifier may activate an older proof system", "roles/node/contributor",
 		"if !slices.Contains(automaticSystems, b.System) {", "if false {", "roles/node/contributor", "TestAVerifierCannotActivateOlderCircuits"},
 	{"a ledger of version 7 accepts keys of the third proof system", "chain/fsm",
-		"case system != record.ProofAllIntervals, ThirdProofSystem.In(version):", "case true:", "chain/fsm", "TestVersion7RefusesTheThirdProofSystem"},
+		"if system == record.ProofAllIntervals && !ThirdProofSystem.In(version) {", "if false {", "chain/fsm", "TestVersion7RefusesTheThirdProofSystem"},
 	{"a turn stores files that no transcript has", "crypto/zk/ceremony",
 		"return t.complete(RoundReveal) && slices.Contains(derived, f.Name)", "return len(derived) > 0", "roles/node/contributor", "TestATurnCannotFillTheDisk"},
 

@@ -16,9 +16,9 @@ func KeyCache(t testing.TB) string {
 		t.Skip("needs proving keys of full size")
 	}
 	if dir := os.Getenv("STATNET_ZK_CACHE"); dir != "" {
-		return filepath.Clean(dir) + keyCacheSuffix
+		return filepath.Clean(dir)
 	}
 	base, err := os.UserCacheDir()
 	must.OK(t, err)
-	return filepath.Join(base, "statnet", "proofs") + keyCacheSuffix
+	return filepath.Join(base, "statnet", "proofs", "3")
 }

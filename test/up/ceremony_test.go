@@ -21,26 +21,17 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestReleasedNodesJoinANewWard enrols a gateway and a doctor's computer that run the newest release.
-func TestReleasedNodesJoinANewWard(t *testing.T) {
-	level.SkipUnlessLong(t, "proof keys of full size, and another build")
-	w, old := newHomeWard(t), harness.Released(t, harness.NewestRelease)
+// TestAnOlderBuildCannotJoinANewWard tries to enrol a doctor's computer that runs 0.10.0, which cannot read
+// the ward's first record. The same token must work after her update.
+func TestAnOlderBuildCannotJoinANewWard(t *testing.T) {
+	t.Parallel()
+	w, old := newHomeWard(t), harness.Released(t, harness.AuditRelease)
 	testkit.Write(t, filepath.Join(w.home, "ward.yaml"), "version: 1\nname: home.example\nhost: 127.0.0.1\n")
-	w.up("--base-port", fmt.Sprint(w.base))
-	w.enrolAs(old, "dr-a", w.operate("token", "create", "--role", "querier", "--id", "dr-a"))
-	w.operate("roster", "approve", "dr-a", "--yes")
-	window, to := harness.Latest(30 * time.Minute)
-	w.join(old, w.officer())
-	w.awaitStatus(func(s health.Cluster) bool { return s.Healthy() && !hasGatewayBehind(s, to) })
-
-	out, errs, code := harness.RunAs(t, old, append([]string{"query", "--config", w.File("dr-a"), "--output", "json", "--stat", "variance", "--reverify"}, window...)...)
-	if code != 0 {
-		t.Fatalf("query = %d\n%s%s", code, out, errs)
-	}
-	result := harness.Parse(t, out)
-	result.Of(t, 1, 3)
-	must.Equal(t, result.Verification.Status, "verified")
-	must.Equal(t, result.Verification.Keys, "")
+	w.up("--proofs=false", "--base-port", fmt.Sprint(w.base))
+	token := w.operate("token", "create", "--role", "querier", "--id", "dr-a")
+	_, errs, _ := harness.RunAs(t, old, "enroll", token, "--dir", filepath.Join(w.Dir, "dr-a"))
+	must.Contains(t, errs, "install the newest statnet on it")
+	w.enrolAs(harness.Binary, "dr-a", token)
 }
 
 // TestCeremony follows an automatic ceremony at full size. A trial of d0e2723e begins it, and this build ends it

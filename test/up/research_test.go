@@ -74,10 +74,10 @@ func (s *terminal) enter(lines []string) (output string, code int) {
 var (
 	stepPattern   = regexp.MustCompile("(?ms)^\n((?:    [^ \n][^\n]*\n)+)(?:\n```\n(.*?)^```$)?")
 	scriptPattern = regexp.MustCompile("(?ms)^```python\n(.*?)^```$")
+	rPattern      = regexp.MustCompile("(?ms)^```r\n(.*?)^```$")
 	patchPattern  = regexp.MustCompile("(?m)^ +- .*patient: p-0009.*$")
 	studyPattern  = regexp.MustCompile("(?ms)^```yaml\n(.*?)^```$")
 	windowPattern = regexp.MustCompile(`statnet query (--stat \w+).* (--from \S+ --to \S+)`)
-	beatsPattern  = regexp.MustCompile(`beats +([\d\pZ]+) accepted`)
 )
 
 // researchSample returns deploy/research.yaml, in which p-0009 has the record holter.
@@ -112,12 +112,19 @@ func TestAResearchClusterKeepsTheSumsOfItsRecording(t *testing.T) {
 // TestResearchPage types the commands of docs/research.md into two terminals as they are printed, and
 // compares their output with the page, and their figures with those of `ecg hrv`.
 func TestResearchPage(t *testing.T) {
-	level.SkipUnlessLong(t, "it proves six hours of heartbeats")
-	testkit.NeedProgram(t, "python3")
+	level.SkipUnlessLong(t, "it proves twelve hours of heartbeats")
+	for _, check := range [][]string{{"python3", "-c", "import scipy"}, {"Rscript", "-e", "library(jsonlite)"}} {
+		if out, err := exec.CommandContext(t.Context(), testkit.NeedProgram(t, check[0]), check[1:]...).CombinedOutput(); err != nil {
+			testkit.Unavailable(t, "%q: %v\n%s", check, err, out)
+		}
+	}
 	page, dir := string(testkit.Read(t, "../../docs/research.md")), t.TempDir()
-	must.OK(t, os.CopyFS(filepath.Join(dir, "mitdb"), os.DirFS(filepath.Dir(ecgtest.File(t, "ecg", "mitdb/100.hea")))))
+	for _, header := range []string{ecgtest.File(t, "ecg", "mitdb/100.hea"), ecgtest.File(t, "events", "mitdb/106.hea")} {
+		must.OK(t, os.CopyFS(filepath.Join(dir, "mitdb"), os.DirFS(filepath.Dir(header))))
+	}
 	testkit.Write(t, filepath.Join(dir, "study.yaml"), studyPattern.FindStringSubmatch(page)[1])
 	testkit.Write(t, filepath.Join(dir, "compare.py"), scriptPattern.FindStringSubmatch(page)[1])
+	testkit.Write(t, filepath.Join(dir, "compare.R"), rPattern.FindStringSubmatch(page)[1])
 	shell, start, transcript := openTerminal(t, dir), time.Now(), ""
 	first := &reader{t: t, dir: dir, stop: map[string]func(){}}
 	for _, m := range stepPattern.FindAllStringSubmatch(page, -1) {
@@ -137,15 +144,12 @@ func TestResearchPage(t *testing.T) {
 		transcript += output
 	}
 	first.stop["up"]()
-	must.Contains(t, transcript, "ok  epochs: all") // the last step has run
-	inCohorts := 0
-	for _, m := range beatsPattern.FindAllStringSubmatch(transcript, -1) {
-		n, err := strconv.Atoi(strings.Join(strings.Fields(m[1]), ""))
-		must.OK(t, err)
-		inCohorts += n
+	must.Contains(t, transcript, "ok  epochs: all") // the audit has run
+	cohorts := readPatients(t, dir)
+	for cohort, size := range map[string]int{"younger": 12, "older": 11} {
+		must.Equal(t, len(cohorts[cohort]), size)
+		compareWithPatients(t, filepath.Join(dir, cohort+".json"), cohorts[cohort])
 	}
-	must.Equal(t, inCohorts, compareRowsWithFiles(t, dir))
-	t.Logf("both cohorts and ecg hrv have %d accepted beats", inCohorts)
 }
 
 // withPrintedWindows gives each query the window that up has printed for its statistic.
@@ -161,17 +165,26 @@ func withPrintedWindows(commands []string, printed string) (typed []string) {
 	return typed
 }
 
-// compareRowsWithFiles compares the twelve patients of trend.csv with their records, and returns the
-// records' accepted beats.
-func compareRowsWithFiles(t *testing.T, dir string) (accepted int) {
+// patientFigures holds one patient's figures by their names in per_patient. A finding is 0 or 1.
+type patientFigures map[string]float64
+
+// readPatients returns the figures of each cohort's patients. They come from `ecg hrv`, except for the
+// irregular rhythm, which needs the epochs of trend.csv.
+func readPatients(t *testing.T, dir string) map[string][]patientFigures {
 	lines, err := csv.NewReader(bytes.NewReader(testkit.Read(t, dir, "trend.csv"))).ReadAll()
 	must.OK(t, err)
 	cell := func(line []string, column string) string { return line[slices.Index(lines[0], column)] }
-	patients := slices.DeleteFunc(lines[1:], func(line []string) bool { return cell(line, "finding") == "" })
-	must.Equal(t, len(patients), 12)
-	for _, line := range patients {
+	epochs := func(patient, column string) int {
+		isOther := func(line []string) bool { return line[0] != patient || cell(line, column) != "true" }
+		return len(slices.DeleteFunc(slices.Clone(lines), isOther))
+	}
+	cohorts := map[string][]patientFigures{}
+	for _, line := range lines[1:] {
+		if cell(line, "finding") == "" {
+			continue
+		}
 		out, _ := harness.Succeeds(t, "ecg", "hrv", filepath.Join(dir, "mitdb", strings.TrimPrefix(line[0], "p")), "--output", "json")
-		file := harness.Decode[struct{ Counts, Statistics map[string]float64 }](t, out)
+		file := harness.Decode[struct{ Counts, Statistics, Screening map[string]float64 }](t, out)
 		for column, want := range map[string]float64{
 			"rr_accepted": file.Counts["accepted"], "rr_rejected": file.Counts["rejected"],
 			"rr_mean": file.Statistics["mean_rr_ms"], "rr_variance": file.Statistics["var_ms2"], "rr_sdnn": file.Statistics["sdnn_ms"],
@@ -181,7 +194,42 @@ func compareRowsWithFiles(t *testing.T, dir string) (accepted int) {
 				t.Errorf("%s has the %s %q, want %f", line[0], column, cell(line, column), want)
 			}
 		}
-		accepted += int(file.Counts["accepted"])
+		figures := patientFigures{
+			"heart_rate": file.Statistics["mean_hr_bpm"], "sdnn": file.Statistics["sdnn_ms"], "rmssd": file.Statistics["rmssd_ms"],
+			"rejected_percent": 100 * file.Counts["rejected"] / (file.Counts["accepted"] + file.Counts["rejected"]),
+			"pauses":           min(file.Screening["pauses"], 1),
+		}
+		if 10*epochs(line[0], "irregular") >= epochs(line[0], "analysable") {
+			figures["irregular"] = 1
+		}
+		cohorts[cell(line, "cohorts")] = append(cohorts[cell(line, "cohorts")], figures)
 	}
-	return accepted
+	return cohorts
+}
+
+// compareWithPatients compares a result with the figures of its patients, all of whom have an analysable epoch.
+func compareWithPatients(t *testing.T, file string, patients []patientFigures) {
+	got := harness.Decode[struct {
+		PerPatient map[string]struct{ N, Count, Mean, SD float64 } `json:"per_patient"`
+	}](t, string(testkit.Read(t, file))).PerPatient
+	n := float64(len(patients))
+	sums := func(name string) (sum, squares float64) {
+		for _, p := range patients {
+			sum, squares = sum+p[name], squares+p[name]*p[name]
+		}
+		return sum, squares
+	}
+	for _, name := range []string{"irregular", "pauses"} {
+		if count, _ := sums(name); got[name].N != n || got[name].Count != count {
+			t.Errorf("%s has the %s %+v, want %g of %g", file, name, got[name], count, n)
+		}
+	}
+	// Each patient's figure is rounded down. Her heart rate also counts the time before her first beat and after her last.
+	for name, tolerance := range map[string]float64{"heart_rate": 0.2, "sdnn": 0.1, "rmssd": 0.1, "rejected_percent": 0.01} {
+		sum, squares := sums(name)
+		mean, sd := sum/n, math.Sqrt((squares-sum*sum/n)/(n-1))
+		if g := got[name]; g.N != n || max(math.Abs(g.Mean-mean), math.Abs(g.SD-sd)) > tolerance {
+			t.Errorf("%s has the %s %+v, want %g patients with the mean %f and the SD %f", file, name, g, n, mean, sd)
+		}
+	}
 }

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"statnet/chain/fsm"
 	"statnet/test/harness"
 	"statnet/test/must"
 )
@@ -53,15 +52,7 @@ func updateWithoutPause(t *testing.T, u *rolling) {
 	// The policy limits the repeats of a query, so each window begins one epoch later. All of them
 	// begin before the recordings.
 	from := u.results[0].Window.From
-	isUpgraded := fsm.IsOutdated(fsm.OldestServed)
-	for i, n := range u.nodes {
-		if isUpgraded && i == len(u.nodes)-1 { // the last verifier, before which going back is possible
-			from = from.Add(harness.Epoch)
-			u.goBack(t, from)
-			u.Replace(harness.Binary, u.nodes...)
-			u.checkUpdated(t)
-			return
-		}
+	for i, n := range u.nodes[:len(u.nodes)-1] {
 		u.Replace(harness.Binary, n)
 		u.record(u.gateways...)
 		from = from.Add(harness.Epoch)
@@ -70,8 +61,9 @@ func updateWithoutPause(t *testing.T, u *rolling) {
 			u.awaitNextCommitments()
 		}
 	}
+	u.goBack(t, from.Add(harness.Epoch)) // which is possible until the last node is updated
+	u.Replace(harness.Binary, u.nodes...)
 	u.checkUpdated(t)
-	u.goBack(t, from.Add(harness.Epoch))
 }
 
 // goBack returns every node to the release, and repeats the first query from the given time.

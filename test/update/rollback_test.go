@@ -104,11 +104,7 @@ func (u *rolling) updateWithRollback(t *testing.T) {
 
 	install(harness.Binary, slices.DeleteFunc(slices.Clone(u.nodes), func(n string) bool { return slices.Contains(late, n) || harness.Role(n) == "verifier" })...)
 	install(harness.Binary, u.verifiers...) // last, because s3 exits then, and a gateway is not ready without its server
-	leftBehind := fmt.Sprintf("ledger protocol version %d; too old for protocol version %[1]d: server/s3, gateway/gw-2", fsm.Version)
-	if fsm.IsOutdated(fsm.OldestServed) {
-		leftBehind = fmt.Sprintf("rules %d begin when every node is updated; too old: s3, gw-2", fsm.Version)
-	}
-	u.says(leftBehind, "status")
+	u.says(fmt.Sprintf("rules %d begin when every node is updated; too old: s3, gw-2", fsm.Version), "status")
 	u.says(fmt.Sprintf("too old for protocol version %d: s3, gw-2", fsm.Version), "query", u.yesterday...)
 	install(harness.Binary, late...)
 	u.finish(t, "update statnet")

@@ -36,7 +36,7 @@ const newestFile = "ceremony.newest"
 
 // automaticSystems are the proof systems of an automatic ceremony. The second system remains, because
 // the ledger's upgrade may still wait, or may have happened during the ceremony.
-var automaticSystems = slices.Compact([]string{zk.System2, zk.System})
+var automaticSystems = []string{zk.System2, zk.System3}
 
 // automaticCircuits returns the circuits of each of [automaticSystems].
 func automaticCircuits() (all [][]ceremony.Circuit) {

@@ -70,7 +70,7 @@ func TestAVerifierCannotBeginAnOlderCeremony(t *testing.T) {
 		want         bool
 	}{
 		{"the second proof system", zk.System2, ceremony.Version, true},
-		{"the third proof system", zk.System3, ceremony.Version, fsm.ThirdProofSystem.IsKnown()},
+		{"the third proof system", zk.System3, ceremony.Version, true},
 		{"circuits of the first release", zk.System1, ceremony.Version, false},
 		{"transcript version 1", zk.System, 1, false},
 	} {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/roles/node/clock"
@@ -123,7 +124,7 @@ func (f *Founder) call(ctx context.Context, t *pki.Token, n config.Member) (wire
 	for _, id := range f.Machine.Officers {
 		join.OfficerKeys[id] = f.public.Get(officerPath(id), provision.KindRecord)
 	}
-	return wire.Enrol(ctx, t, request, keys.Record.Public(), &join, f.Now)
+	return wire.Enrol(ctx, t, request, keys.Record.Public(), &join, fsm.Version, f.Now)
 }
 
 // accept checks the responses for the machine's nodes, and stores their certificates. It ignores the

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
@@ -221,7 +222,7 @@ func TestTheRegistrarRefusesWhatAMachineMayNotSend(t *testing.T) {
 		role, id, _ := strings.Cut(tt.join.Node, "/")
 		request, err := pki.Request(pki.Identity{Cluster: "study.example", Role: role, ID: id}, keys.TLS)
 		must.OK(t, err)
-		_, err = wire.Enrol(t.Context(), invited[0].token, request, keys.Record.Public(), &tt.join, c.Now)
+		_, err = wire.Enrol(t.Context(), invited[0].token, request, keys.Record.Public(), &tt.join, fsm.Version, c.Now)
 		if got := wire.Code(err); got != tt.want {
 			t.Errorf("%s: got %v, want the code %s", tt.name, err, tt.want)
 		}
@@ -231,7 +232,7 @@ func TestTheRegistrarRefusesWhatAMachineMayNotSend(t *testing.T) {
 	must.OK(t, err)
 	request, err := pki.Request(pki.Identity{Cluster: "study.example", Role: "server", ID: "s1"}, otherTLS)
 	must.OK(t, err)
-	_, err = wire.Enrol(t.Context(), invited[0].token, request, keys.Record.Public(), &wire.JoinRequest{Node: "server/s1", WardDigest: digest, OfficerKeys: officers}, c.Now)
+	_, err = wire.Enrol(t.Context(), invited[0].token, request, keys.Record.Public(), &wire.JoinRequest{Node: "server/s1", WardDigest: digest, OfficerKeys: officers}, fsm.Version, c.Now)
 	must.Equal(t, wire.Code(err), wire.CodeNotAllowed)
 }
 

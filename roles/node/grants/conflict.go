@@ -208,7 +208,7 @@ func PooledResearchAdvice(policy []config.Rule) string {
 	isPooledResearch := func(r config.Rule) bool {
 		return r.Purpose == "research" && slices.ContainsFunc(pooledQueries(), func(spec stat.Spec) bool { return allows(r, spec) })
 	}
-	if !fsm.PatientFigures.IsKnown() || !slices.ContainsFunc(policy, isPooledResearch) {
+	if !slices.ContainsFunc(policy, isPooledResearch) {
 		return ""
 	}
 	return "A pooled result uses up its time for --stat patients. To compare groups, grant only patients."

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/crypto/zk"
 	"statnet/test/must"
@@ -117,8 +116,7 @@ func TestAnInterruptedInstallationIsRepeated(t *testing.T) {
 	}
 }
 
-// TestInstallProofsNamesTheKeysOwnSystem installs keys whose manifest has each version. A build
-// refuses those that its ledgers cannot have.
+// TestInstallProofsNamesTheKeysOwnSystem installs keys whose manifest has each version.
 func TestInstallProofsNamesTheKeysOwnSystem(t *testing.T) {
 	for i, system := range []string{zk.System1, zk.System2, zk.System3} {
 		w, keys := mustWrite(t, small), fakeKeys(t)
@@ -126,11 +124,6 @@ func TestInstallProofsNamesTheKeysOwnSystem(t *testing.T) {
 		_, refusal := InstallProofs(w.Dir, keys, false)
 		cluster, err := config.ReadCluster(filepath.Join(w.Dir, ClusterFile))
 		must.OK(t, err)
-		if system == zk.System3 && !fsm.ThirdProofSystem.IsKnown() {
-			must.Contains(t, fmt.Sprint(refusal), "proofs.system")
-			must.Equal(t, cluster.Proofs.On(), false)
-			continue
-		}
 		must.OK(t, refusal)
 		must.Equal(t, cluster.Proofs.System, system)
 	}

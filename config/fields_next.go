@@ -1,6 +1,0 @@
-//go:build next
-
-package config
-
-// isNext is set if files may have the values of the next ledger protocol version.
-const isNext = true

@@ -1,0 +1,112 @@
+package gateway
+
+import (
+	"bytes"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/store"
+	"statnet/test/must"
+)
+
+func tenRecordings(first epochOfBeats) store.Batch {
+	recordings := store.Batch{patient: recordingOf(first, first)}
+	for i := 2; i <= 10; i++ {
+		recordings[fmt.Sprintf("p-%04d", i)] = recordingOf(sinus, sinus)
+	}
+	return recordings
+}
+
+// release has the ledger release the last query, with answers of its own making.
+func (s study) release(t *testing.T) {
+	t.Helper()
+	l := s.ledger.l
+	s.ledger.change(func() {
+		l.Must(l.Verifiers[0], l.TallyRecord(s.id))
+		l.Cut(20)
+		l.Finish(s.id)
+	})
+	must.Equal(t, l.Query(s.id).Released(), true)
+}
+
+// replaceStore gives the gateway another store, which fill makes.
+func (s study) replaceStore(t *testing.T, fill func(*store.Loader)) {
+	t.Helper()
+	l, err := store.NewLoader(filepath.Join(t.TempDir(), StoreFile), store.Options{CountAll: true})
+	must.OK(t, err)
+	t.Cleanup(l.Discard)
+	fill(l)
+	s.Store = l.Store
+}
+
+// Verifiers take two answers with equal declarations for an exact repeat.
+func TestARepeatAfterAReplacedRecordingShowsNoPatient(t *testing.T) {
+	fast := epochOfBeats{rr: [2]int32{580, 620}}
+	replacements := map[string]func(*testing.T, study){
+		"another source": func(t *testing.T, s study) {
+			must.OK(t, s.Store.Forget(patient))
+			_, err := s.Store.Append(store.Batch{patient: recordingOf(fast, fast)})
+			must.OK(t, err)
+		},
+		"a lost disk": func(t *testing.T, s study) {
+			s.replaceStore(t, func(l *store.Loader) {
+				_, err := l.Append(tenRecordings(fast))
+				must.OK(t, err)
+			})
+		},
+	}
+	for name, replace := range replacements {
+		for reason, isReleased := range map[string]bool{"has been replaced or lost": true, "is still open": false} {
+			t.Run(fmt.Sprintf("%s, released %t", name, isReleased), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					s := studyOf(t, studyMode{}, fsm.Version, 10, tenRecordings(sinus))
+					s.figures(t)
+					if isReleased {
+						s.release(t)
+					}
+					replace(t, s)
+					s.askPatients(t)
+					must.Equal(t, s.answered(t).Outcome, record.DeclinedPolicy)
+					must.Equal(t, strings.Contains(s.logs.String(), reason), true)
+				})
+			})
+		}
+	}
+}
+
+func TestARepeatOfPatientsIsAnsweredAfterThinningAndARestore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := studyOf(t, studyMode{}, fsm.Version, 10, tenRecordings(sinus))
+		must.OK(t, s.Store.Forget(patient)) // a replacement before the first result does no harm
+		_, err := s.Store.Append(store.Batch{patient: recordingOf(sinus, bigeminy, noise)})
+		must.OK(t, err)
+		for id := range tenRecordings(sinus) {
+			must.OK(t, s.Store.CloseEpochs(id, firstEpoch+24))
+		}
+		var dumps bytes.Buffer
+		keepState := func(state []byte, _ int64) []byte { return state }
+		mark, err := s.Store.Dump(&dumps, store.Mark{}, keepState, true)
+		must.OK(t, err)
+		_, want := s.figures(t)
+		s.release(t)
+		_, err = s.Store.Dump(&dumps, mark, keepState, true)
+		must.OK(t, err)
+
+		for more := true; more; {
+			more, err = s.Store.Tidy(endOf(firstEpoch).AddDate(0, 0, 100), store.Keep{Hours: true, Runs: true})
+			must.OK(t, err)
+		}
+		_, got := s.figures(t)
+		must.Equal(t, got.Figures, want.Figures)
+		s.release(t)
+
+		s.replaceStore(t, func(l *store.Loader) { must.OK(t, l.Load(&dumps)) })
+		_, got = s.figures(t)
+		must.Equal(t, got.Figures, want.Figures)
+	})
+}
