@@ -33,7 +33,8 @@ type Output struct {
 	WithoutAll    string `json:"-"` // see [Output.NoteWithoutAll]
 	PatientsOfAll string `json:"-"` // see [Output.NotePatientsOfAll]
 
-	UsedUp string `json:"-"` // see [Output.NotePerPatient]
+	UsedUp       string `json:"-"` // see [Output.NotePerPatient]
+	RecordedTime string `json:"-"` // see [DescribeRecordedTimes]
 
 	MayOmitBigeminy bool `json:"-"` // a patient or a stay that the result lacks may have been recorded
 

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -27,6 +28,17 @@ var perPatientLimits = []string{countedOnce, ofAccepted, whoIsIrregular}
 // DescribeUse says what an audited result of the statistic patients uses up. whom is like "these 10 patients".
 func DescribeUse(whom string) string {
 	return whom + " for this statistic, for good, and their recorded time in this window for every other audited result"
+}
+
+// DescribeRecordedTimes states the least and the most of the patients' recorded times, or returns "" for none.
+func DescribeRecordedTimes(times []time.Duration) string {
+	if len(times) == 0 {
+		return ""
+	}
+	format := func(d time.Duration) string {
+		return fmt.Sprintf("%d h %02d min", d/time.Hour, d%time.Hour/time.Minute)
+	}
+	return strings.Join(slices.Compact([]string{format(slices.Min(times)), format(slices.Max(times))}), " to ") + " per patient, in steps of five minutes"
 }
 
 // NotePerPatient adds the notes of the statistic patients, and none to another result. usedUp is the
@@ -80,7 +92,7 @@ func (s spreadRow) round(d stat.Decimal) string {
 	return chart.Grouped(x, s.decimals)
 }
 
-// figure returns the mean, with the standard deviation and the number of patients as its note.
+// figure returns the mean, with the standard deviation and the number of patients as its detail.
 func (s spreadRow) figure() Figure {
 	if s.N == 0 {
 		return Figure{Name: s.name, Value: absent, Note: "no patient has this figure"}
@@ -89,7 +101,7 @@ func (s spreadRow) figure() Figure {
 	if shown := units[unit]; shown != "" {
 		unit = shown
 	}
-	return Figure{Name: s.name, Value: s.round(s.Mean), Unit: unit, Note: fmt.Sprintf("SD %s, mean of %s", s.round(s.SD), CountPatients(int(s.N)))}
+	return Figure{Name: s.name, Value: s.round(s.Mean), Unit: unit, Detail: fmt.Sprintf("SD %s, mean of %s", s.round(s.SD), CountPatients(int(s.N)))}
 }
 
 // proportionRow is a finding that is counted among patients.
@@ -127,8 +139,8 @@ func perPatientLines(p *stat.PerPatient) []string {
 		if f.Unit == units["1/min"] {
 			text = f.Value + f.Unit
 		}
-		if f.Note != "" {
-			text += " (" + f.Note + ")"
+		if note := cmp.Or(f.Note, f.Detail); note != "" {
+			text += " (" + note + ")"
 		}
 		rows = append(rows, []string{f.Name, text})
 	}
@@ -137,11 +149,14 @@ func perPatientLines(p *stat.PerPatient) []string {
 
 // setPerPatient sets the figures of a page, and says below them whom they leave out.
 func (r *Page) setPerPatient(o Output) {
-	sentences := slices.Concat(o.describeLeftOutPatients(), perPatientLimits)
-	if o.UsedUp != "" {
-		sentences = append(sentences, o.usedUpNote())
+	r.Figures, r.Caution = perPatientFigures(o.PerPatient), joinSentences(o.describeLeftOutPatients()...)
+	if o.RecordedTime != "" {
+		r.Remarks = append(r.Remarks, "Recorded: "+o.RecordedTime+".")
 	}
-	r.Figures, r.Caution = perPatientFigures(o.PerPatient), joinSentences(sentences...)
+	r.Remarks = append(r.Remarks, joinSentences(perPatientLimits...))
+	if o.UsedUp != "" {
+		r.Remarks = append(r.Remarks, joinSentences(o.usedUpNote()))
+	}
 }
 
 // perPatientSheet returns the CSV of the statistic patients: one row for each figure, with an empty cell
@@ -171,6 +186,9 @@ func PrintBesideCSV(w io.Writer, o Output) {
 	o.Cut = "" // the command prints it beside every CSV
 	addWarnings(o, &r)
 	r.Add("limits", perPatientLimitsText())
+	if o.RecordedTime != "" {
+		r.Add("recorded", o.RecordedTime)
+	}
 	addUsedUp(o, &r)
 	for _, row := range r.Cells {
 		fmt.Fprintln(w, cli.Printable(row[0]+": "+row[1]))

@@ -65,17 +65,26 @@ func TestPatientsAsAPage(t *testing.T) {
 	page := in.Page()
 	must.Equal(t, page.Finding, nil)
 	must.Equal(t, len(page.Table.Rows), 0)
-	must.Equal(t, page.Figures[0], Figure{Name: "Heart rate", Value: "71.8", Unit: "/min", Note: "SD 10.3, mean of 10 patients"})
+	must.Equal(t, page.Figures[0], Figure{Name: "Heart rate", Value: "71.8", Unit: "/min", Detail: "SD 10.3, mean of 10 patients"})
 	must.Equal(t, page.Figures[4], Figure{Name: "Irregular rhythm", Value: "1", Unit: "of 9 patients"})
 	must.Equal(t, len(page.Figures), 6)
+	must.Contains(t, page.Caution, "leaves out 1 member")
+	must.Lacks(t, page.Caution, "counts once")
+	in.Output.RecordedTime = "1 h 00 min per patient"
 	html := document(t, in.WriteHTML)
-	must.Equal(t, strings.Contains(html, "constant bigeminy") && strings.Contains(html, "SD 10.3"), true)
+	for _, want := range []string{`soft">Each patient counts once`, `"note soft">SD 10.3`, `soft">Recorded: 1 h 00 min`, `soft">This result has used up`} {
+		if !strings.Contains(html, want) {
+			t.Errorf("the page lacks %s", want)
+		}
+	}
 }
 
 func TestTheCaveatsOfPatientsStandBesideItsCSV(t *testing.T) {
 	var beside strings.Builder
 	PrintBesideCSV(&beside, inputOf(t, stat.Spec{Statistic: stat.Mean, Signal: stat.RR}).Output)
 	must.Equal(t, beside.String(), "")
-	PrintBesideCSV(&beside, patientsInput(t, tenPatients).Output)
-	must.Contains(t, beside.String(), "NO PROOFS: ", "without an analysable epoch", "bigeminy", "used up: these 10 patients")
+	o := patientsInput(t, tenPatients).Output
+	o.RecordedTime = "1 h 00 min per patient"
+	PrintBesideCSV(&beside, o)
+	must.Contains(t, beside.String(), "recorded: 1 h 00 min", "NO PROOFS: ", "without an analysable epoch", "bigeminy", "used up: these 10 patients")
 }
