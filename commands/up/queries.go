@@ -34,6 +34,9 @@ type query struct {
 	size     int      // the number of patients in its whole result, or 0 if that is unknown
 	window   record.Span
 	isOpen   bool // it has no --to, and so follows the live patches
+
+	note      string // why it is omitted, or repeats an earlier result
+	isOmitted bool
 }
 
 // grantedQuery returns a query of the first of specs that the rules allow for a cohort or, without
@@ -319,6 +322,12 @@ func (s study) cautions(queries []query) (lines []string) {
 		lines = append(lines, fmt.Sprintf("No query below has the recording of %s. A rule must grant the patient, or a cohort that has min_cohort patients and had her from its start.",
 			strings.Join(lacking, ", ")))
 	}
+	for _, q := range queries {
+		if q.note != "" && !slices.Contains(lines, q.note) {
+			lines = append(lines, q.note)
+		}
+	}
+	queries = slices.DeleteFunc(slices.Clone(queries), func(q query) bool { return q.note != "" })
 	if s.isCutByProofs(queries) {
 		lines = append(lines, proofsCaution(s.state))
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"statnet/chain/fsm"
+	"statnet/chain/record"
 	"statnet/config"
 	"statnet/roles/node/grants"
 	"statnet/stat"
@@ -29,11 +31,53 @@ func (s study) patientsQueries(rules []config.Rule) (queries []query) {
 			q.window = s.windowAround(q.patients, q.grain())
 		}
 		q.size = s.sizeOf(q)
-		if fits(q.window) && s.isAuthorised(q) {
+		if !s.state.CountsAll() {
+			q.isOmitted, q.note = true, "No query below has --stat patients, because the proof keys are too old; an operator replaces them with statnet ceremony run."
+		} else if q.usesUpPatients() {
+			q = s.afterEarlierResults(q)
+		}
+		isAllowed := fits(q.window) && s.isAuthorised(q)
+		if isAllowed || q.isOmitted {
 			queries = append(queries, q)
 		}
 	}
 	return queries
+}
+
+// afterEarlierResults makes q the repeat of an audited result that is in its way or, failing that, omits it.
+func (s study) afterEarlierResults(q query) query {
+	for _, earlier := range s.state.ReleasedQueries(0) {
+		if !s.isInTheWay(earlier, q.patients) {
+			continue
+		}
+		repeat := q
+		repeat.window, repeat.size, repeat.isOmitted = earlier.Record.Window(), int(earlier.Minimum), false
+		if s.canRepeat(earlier, q.cohort) && s.isAuthorised(repeat) {
+			repeat.note = fmt.Sprintf("Cohort %s is in the result of query %x, so its query of --stat patients repeats that one, and adds no recording.", q.cohort, earlier.ID[:8])
+			return repeat
+		}
+		q.isOmitted = true
+		q.note = fmt.Sprintf("Cohort %s gets no query of --stat patients, because the result of query %x has used up some of its recordings.", q.cohort, earlier.ID[:8])
+	}
+	return q
+}
+
+// isInTheWay reports whether an audited result has counted one of the patients, or pooled a part of her recording.
+func (s study) isInTheWay(earlier *fsm.Query, patients []string) bool {
+	summed := earlier.SummedSpans()
+	return slices.ContainsFunc(patients, func(p string) bool {
+		return slices.ContainsFunc(summed[s.pseudonym(p)], func(x record.Span) bool {
+			return fsm.CountsPatients(earlier.Record) || !x.Intersect(s.recordings[p].span).Empty()
+		})
+	})
+}
+
+// canRepeat reports whether a cohort's query of the statistic patients, in the window of an earlier
+// result, would have the same patients, and proofs only if that result had them.
+func (s study) canRepeat(earlier *fsm.Query, cohort string) bool {
+	members := membersIn(s.state, cohort, earlier.Record.Window(), s.erased)
+	hasSamePatients := len(without(earlier.IncludedPatients(), members)) == 0 && len(without(members, earlier.Patients)) == 0
+	return fsm.CountsPatients(earlier.Record) && hasSamePatients && earlier.Proven() == s.state.Proofs()
 }
 
 // foundedPatientsQueries is like [study.patientsQueries] for a founded cluster, and leaves the windows empty.

@@ -6,9 +6,12 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/nodeconfig"
+	"statnet/stat"
+	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -47,6 +50,79 @@ func TestAQueryOfPatientsIsPrintedForEachCohort(t *testing.T) {
 			})
 		})
 	}
+}
+
+// studyOnLedger returns a study of 22 recordings in one hour, in which dr-a may query the statistic patients of
+// the cohorts x and y, which are disjoint, and of the cohort xy.
+func studyOnLedger(t *testing.T, o fsmtest.Options) (*fsmtest.Ledger, study) {
+	o.Gateways, o.Patients = 2, 11
+	l := fsmtest.Keyed(t, o)
+	all := l.Cluster.Cohorts[0].Patients
+	l.Must("operator/op-1", l.Policy(fmt.Sprintf("version: 1\ncohorts: [{id: x, patients: [%s]}, {id: y, patients: [%s]}, {id: xy, patients: [%[1]s, %[2]s]}]\n"+
+		"policy: [{querier: dr-a, statistics: [patients], signals: [rr], cohorts: [x, y, xy], min_cohort: 10, purpose: research},\n"+
+		"  {querier: dr-a, statistics: [mean], signals: [rr], cohorts: [x], min_cohort: 10, purpose: research}]\n", strings.Join(all[:11], ", "), strings.Join(all[11:], ", "))))
+	s := study{state: l.State, recordings: catalogue{}, now: l.NowMS / 1000}
+	for _, p := range all {
+		s.recordings[p] = recording{span: record.Span{From: s.now/hour*hour - 5*hour, To: s.now/hour*hour - 4*hour}}
+	}
+	return l, s
+}
+
+// printedPatients returns the cautions about the queries of dr-a, and the cohort, minimum and hours of each.
+func printedPatients(s study) (cautions string, queries []string) {
+	all := s.patientsQueries(s.state.Cluster().Rules("dr-a"))
+	for _, q := range all {
+		if !q.isOmitted {
+			queries = append(queries, fmt.Sprintf("%s %d %dh", q.cohort, q.size, (q.window.To-q.window.From)/hour))
+		}
+	}
+	return strings.Join(s.cautions(all), "\n"), queries
+}
+
+func TestAnEarlierResultIsRepeatedOrNamed(t *testing.T) {
+	const noX, noXY = "Cohort x gets no query", "Cohort xy gets no query"
+	for name, tt := range map[string]struct {
+		statistic      stat.Statistic
+		hoursBefore    uint64 // the recordings, at which the earlier window of two hours begins
+		cautions, want []string
+	}{
+		"counted":               {stat.Patients, 1, []string{"Cohort x is in the result", noXY}, []string{"x 10 2h", "y 11 1h"}},
+		"pooled":                {stat.Mean, 1, []string{noX, noXY}, []string{"y 11 1h"}},
+		"pooled at other times": {stat.Mean, 2, []string{"x and xy share", "xy and y share"}, []string{"x 11 1h", "y 11 1h", "xy 22 1h"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l, s := studyOnLedger(t, fsmtest.Options{})
+			q := l.QueryRecord()
+			q.Cohort, q.PolicyLeaf = "x", l.State.Policy().Leaf
+			q.Statistic, q.Params, q.Purpose = string(tt.statistic), stat.Spec{Statistic: tt.statistic, Signal: stat.RR}.Params(), "research"
+			q.From = s.recordings["p-0001"].span.From - tt.hoursBefore*hour
+			q.To, q.MinCohort = q.From+2*hour, 10
+			l.State.SetSubject(fsmtest.Doctor, q)
+			l.Run(q)
+			cautions, queries := printedPatients(s)
+			must.Equal(t, queries, tt.want)
+			must.Contains(t, cautions, tt.cautions...)
+			must.Equal(t, strings.Count(cautions, "\n"), 1)
+		})
+	}
+}
+
+func TestOlderKeysAreNamedOnce(t *testing.T) {
+	_, s := studyOnLedger(t, fsmtest.Options{Proofs: true, ProofSystem: record.ProofRhythm})
+	cautions, queries := printedPatients(s)
+	must.Equal(t, len(queries), 0)
+	must.Contains(t, cautions, "statnet ceremony run")
+	must.Lacks(t, cautions, "\n")
+}
+
+func TestAnOmittedQueryIsNotPrinted(t *testing.T) {
+	w, _, err := open(t, createStudy(t, "["+patientsRule+"]", ""))
+	must.OK(t, err)
+	r, err := openRoster(w)
+	must.OK(t, err)
+	defer r.close()
+	commands := w.nextCommands(r.operator.Cluster, map[string][]query{"res": {{cohort: "x"}, {cohort: "y", isOmitted: true}}})
+	must.Equal(t, strings.Count(strings.Join(commands, "\n"), "query --stat"), 1)
 }
 
 func TestOnlyANewClusterIsRefusedForACombination(t *testing.T) {
