@@ -21,6 +21,16 @@ type CohortGrant struct {
 
 	Rule       int      // counted from 1 among the querier's rules, as a preview counts them
 	Statistics []string // those that take part in the conflict
+
+	merged []string // all cohorts for which the grant stands; see [byRule]
+}
+
+// cohorts names the cohorts of the grant.
+func (g CohortGrant) cohorts() string {
+	if len(g.merged) > 1 {
+		return "cohorts " + strings.Join(g.merged, ", ")
+	}
+	return "cohort " + g.Cohort
 }
 
 // Conflict is a research grant of the statistic patients, and a grant of audited pooled statistics on
@@ -29,8 +39,8 @@ type Conflict struct{ Patients, Pooled CohortGrant }
 
 // String names both rules.
 func (c Conflict) String() string {
-	return fmt.Sprintf("rule %d of %s grants patients on cohort %s for research, and rule %d of %s grants pooled statistics on cohort %s",
-		c.Patients.Rule, c.Patients.Querier, c.Patients.Cohort, c.Pooled.Rule, c.Pooled.Querier, c.Pooled.Cohort)
+	return fmt.Sprintf("rule %d of %s grants patients on %s for research, and rule %d of %s grants pooled statistics on %s",
+		c.Patients.Rule, c.Patients.Querier, c.Patients.cohorts(), c.Pooled.Rule, c.Pooled.Querier, c.Pooled.cohorts())
 }
 
 // AddedConflicts returns the conflicts of the policy of next that the policy of before lacks. before is
@@ -148,16 +158,19 @@ func heldMembers(c *config.Cluster, cohort string) []string {
 type Remedies struct {
 	Drop func(CohortGrant) string // takes a grant away
 	Name func(CohortGrant) string // lets the querier name the whole cohort
+
+	isByRule bool // one remedy covers all cohorts of a rule
 }
 
 // Edits returns the remedies for a policy in a file.
 func Edits() Remedies {
 	return Remedies{
+		isByRule: true,
 		Drop: func(g CohortGrant) string {
-			return fmt.Sprintf("remove %s from the statistics of rule %d of %s, or the cohort %s from that rule, or the whole rule", strings.Join(g.Statistics, ", "), g.Rule, g.Querier, g.Cohort)
+			return fmt.Sprintf("remove %s from the statistics of rule %d of %s, or the %s from that rule, or the whole rule", strings.Join(g.Statistics, ", "), g.Rule, g.Querier, g.cohorts())
 		},
 		Name: func(g CohortGrant) string {
-			return fmt.Sprintf("list every patient of cohort %s under patients in rule %d of %s", g.Cohort, g.Rule, g.Querier)
+			return fmt.Sprintf("list every patient of %s under patients in rule %d of %s", g.cohorts(), g.Rule, g.Querier)
 		},
 	}
 }
@@ -168,6 +181,9 @@ func (r Remedies) Refuse(code cli.Code, subject string, conflicts []Conflict) *c
 	var causes, compare, pool, both []string
 	isClinical := true
 	for _, c := range conflicts {
+		if r.isByRule {
+			c = byRule(c, conflicts)
+		}
 		causes, both = appendOnce(causes, c.String()), appendOnce(both, "  "+r.Name(c.Pooled))
 		compare, pool = appendOnce(compare, "  "+r.Drop(c.Pooled)), appendOnce(pool, "  "+r.Drop(c.Patients))
 		isClinical = isClinical && c.Pooled.Purpose == "clinical"
@@ -180,6 +196,26 @@ func (r Remedies) Refuse(code cli.Code, subject string, conflicts []Conflict) *c
 		What:  subject + " grants the statistic patients and pooled statistics on some of the same patients",
 		Cause: "a pooled result uses up its time for --stat patients, and that cannot be undone",
 		Next:  "choose one of the following, and repeat the command"}
+}
+
+// byRule widens both grants of c to the cohorts and statistics with which their rules take the same side in any conflict.
+func byRule(c Conflict, all []Conflict) Conflict {
+	c.Patients.Statistics, c.Pooled.Statistics = nil, nil
+	for _, other := range all {
+		c.Patients.merge(other.Patients)
+		c.Pooled.merge(other.Pooled)
+	}
+	return c
+}
+
+func (g *CohortGrant) merge(other CohortGrant) {
+	if other.Querier != g.Querier || other.Rule != g.Rule {
+		return
+	}
+	g.merged = appendOnce(g.merged, other.Cohort)
+	for _, name := range other.Statistics {
+		g.Statistics = appendOnce(g.Statistics, name)
+	}
 }
 
 func appendOnce(lines []string, line string) []string {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"statnet/config"
+	"statnet/internal/cli"
 	"statnet/test/must"
 )
 
@@ -88,4 +89,18 @@ func TestOnlyAnAddedConflictCounts(t *testing.T) {
 	must.Equal(t, pooledSides(before, studyOf(countsX, pools, "dr clinical variance x")), "dr x variance")
 	must.Equal(t, pooledSides(before, studyOf(countsX, pools, "dr clinical mean all")), "dr all mean")
 	must.Equal(t, pooledSides(before, studyOf(countsX, pools, "other research patients x")), "dr x mean,count")
+}
+
+func TestEachRuleHasOneEdit(t *testing.T) {
+	c := studyOf("res research patients x,y", "dr clinical mean,variance x,y", "dr clinical mean - a,b", "dr clinical count y")
+	e := Edits().Refuse(cli.Usage, "the file", AddedConflicts(nil, c))
+	must.Equal(t, strings.Count(e.Detail, "grants patients on cohorts x, y"), 2)
+	must.Equal(t, e.After[1:], []string{
+		"  remove variance, mean from the statistics of rule 1 of dr, or the cohorts x, y from that rule, or the whole rule",
+		"  remove count from the statistics of rule 3 of dr, or the cohort y from that rule, or the whole rule",
+		"To have pooled results:",
+		"  remove patients from the statistics of rule 1 of res, or the cohorts x, y from that rule, or the whole rule",
+		"To have both, if the pooled results are for those who treat all these patients:",
+		"  list every patient of cohorts x, y under patients in rule 1 of dr",
+		"  list every patient of cohort y under patients in rule 3 of dr"})
 }
