@@ -25,7 +25,9 @@ var allSignals = []string{string(stat.RR), string(stat.HR)}
 type grant config.Rule
 
 // grantableStatistics lists the statistics that a rule may have, including those that no default grants.
-func grantableStatistics() []string { return append(config.Statistics(), config.ECG, config.PerPatient) }
+func grantableStatistics() []string {
+	return append(config.Statistics(), config.ECG, config.PerPatient)
+}
 
 // check refuses cohorts, statistics, signals and purposes that the policy does not know.
 func (g grant) check(c *config.Cluster) error {

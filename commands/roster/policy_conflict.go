@@ -84,8 +84,9 @@ func withAdmissionsOf(next, now *config.Cluster) *config.Cluster {
 
 // perPatientWarnings says what a change does to the grants of the statistic patients. Only a change that
 // is never refused, such as an admission or a revocation, comes here with an added conflict.
-func perPatientWarnings(now, next *config.Cluster) []string {
-	out := without(describePerPatientGrants(next), describePerPatientGrants(now))
+func perPatientWarnings(s *fsm.State, next *config.Cluster) []string {
+	now := s.Cluster()
+	out := without(describePerPatientGrants(s, next), describePerPatientGrants(s, now))
 	for _, c := range grants.AddedConflicts(now, next) {
 		out = union(out, []string{fmt.Sprintf("! a pooled result of %s about cohort %s then uses up its time for the queries of %s with --stat patients about cohort %s",
 			c.Pooled.Querier, c.Pooled.Cohort, c.Patients.Querier, c.Patients.Cohort)})
@@ -95,7 +96,7 @@ func perPatientWarnings(now, next *config.Cluster) []string {
 
 // describePerPatientGrants returns a warning for each grant of the statistic patients whose result is
 // audited, or whose queries the ledger refuses.
-func describePerPatientGrants(c *config.Cluster) (out []string) {
+func describePerPatientGrants(s *fsm.State, c *config.Cluster) (out []string) {
 	for _, r := range c.Policy {
 		if q, _ := c.Querier(r.Querier); q.Removed || !slices.Contains(r.Statistics, config.PerPatient) {
 			continue
@@ -106,6 +107,10 @@ func describePerPatientGrants(c *config.Cluster) (out []string) {
 			switch {
 			case r.Purpose == research:
 				out = union(out, []string{fmt.Sprintf("! a result of %s with --stat patients uses up the patients of cohort %s, and their time", r.Querier, id)})
+				if !timeOfResults(s.ReleasedQueries(0), c.Name, h.Patients).Empty() {
+					out = union(out, []string{fmt.Sprintf("! earlier audited results are about patients of cohort %s, so queries of %s with --stat patients may be refused; "+
+						"query --dry-run names the result that is in the way", id, r.Querier)})
+				}
 			case len(unnamed) > 0:
 				out = union(out, []string{fmt.Sprintf("! clinical queries of %s with --stat patients about cohort %s are refused: the querier may not name all its patients for that statistic; "+
 					"grant it with --by-name, or with --purpose research", r.Querier, id)})

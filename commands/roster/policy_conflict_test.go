@@ -141,3 +141,18 @@ func TestAClinicalGrantOfPatientsNeedsEveryName(t *testing.T) {
 	wantLines(t, linesWith(warning, w.do(admitPatient("p-0010", "gw-1", nil, ids("dr-b"))).Changes))
 	must.Equal(t, len(linesWith(warning, w.do(admitPatient("p-0011", "gw-1", nil, nil)).Changes)), 1)
 }
+
+func TestAGrantOfPatientsWarnsOfEarlierResults(t *testing.T) {
+	for results := range 2 {
+		w := newPolicyLedger(t, "querier: dr-a, statistics: [mean, variance], cohorts: [ward-a]")
+		for range results {
+			q := w.QueryRecord()
+			q.PolicyLeaf = w.State.Policy().Leaf
+			w.Run(q)
+		}
+		w.do(revokeRights(grant{Querier: "dr-a"}))
+		const warning = "! earlier audited results are about patients of cohort ward-a"
+		must.Equal(t, len(linesWith(warning, w.do(grantStudy("patients")).Changes)), results)
+		wantLines(t, linesWith(warning, w.do(admitPatient("p-0010", "gw-1", nil, nil)).Changes))
+	}
+}

@@ -40,7 +40,7 @@ func warnings(s *fsm.State, next *config.Cluster) []string {
 			out = slices.Concat(out, admissionWarnings(now, next, t.patient), watchWarnings(next, t.patient))
 		}
 	}
-	return slices.Concat(out, weakerRuleWarnings(now, next), perPatientWarnings(now, next), loanWarnings(now, next), removedCohortWarnings(now, next), departureWarnings(s, next), formerWarnings(s, next), disclosureWarnings(s, next))
+	return slices.Concat(out, weakerRuleWarnings(now, next), perPatientWarnings(s, next), loanWarnings(now, next), removedCohortWarnings(now, next), departureWarnings(s, next), formerWarnings(s, next), disclosureWarnings(s, next))
 }
 
 // heldPatients returns the patients for whom a gateway in the roster answers.
