@@ -5,6 +5,7 @@ package update
 import (
 	"fmt"
 	"io/fs"
+	"math"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -25,13 +26,15 @@ import (
 
 // TestAStudyOutlastsTheUpdateAndNewKeys begins a study with proofs on 0.10.0, continues it with this build,
 // and replaces its proof keys. The release's results must be repeatable at every stage, and an auditor
-// must confirm every receipt offline.
+// must confirm every receipt offline. With the new keys, the statistic patients covers the release's epochs.
 func TestAStudyOutlastsTheUpdateAndNewKeys(t *testing.T) {
 	level.SkipUnlessLong(t, "makes two sets of proof keys, and waits until an epoch has begun and ended")
 	s := startStudy(t, harness.Released(t, harness.AuditRelease))
 
 	s.update()
 	must.Contains(t, s.checkReleasedResults(zk.System2).output, lacksNewKeys)
+	s.sign(s.build, "policy", "grant", "res", "--cohort", "study", "--stat", "patients", "--purpose", "research", "--min-cohort", "10")
+	s.refusesPatients(s.to, "statnet ceremony run")
 
 	first := s.replaceKeys()
 	must.Contains(t, s.checkReleasedResults(zk.System3).output, beginsTooEarly)
@@ -53,6 +56,45 @@ func TestAStudyOutlastsTheUpdateAndNewKeys(t *testing.T) {
 		t.Errorf("a window across both keys lacks the earlier heartbeats:\n%s", across.output)
 	}
 	s.ask("dr-a", "course", s.to, end, "--patient", "live")
+
+	s.checkPatients()
+}
+
+// checkPatients has res count the cohort's patients, repeat that, and try a wider window.
+func (s *study) checkPatients() {
+	s.T.Helper()
+	first := s.ask("res", "patients", s.from, s.to, "--cohort", "study")
+	rate := harness.Decode[struct {
+		Figures stat.PerPatient `json:"per_patient"`
+	}](s.T, first.output).Figures.HeartRate
+	must.Equal(s.T, rate.N, 10)
+	// The rounding, and a beat or an observed second at a list's ends, each move a rate by about 0.1/min.
+	if mean, _ := rate.Mean.Float(); math.Abs(mean-s.meanRate) > 0.35 {
+		s.T.Errorf("the mean heart rate is %v, and that of the lists is %.2f", mean, s.meanRate)
+	}
+
+	repeat := s.ask("res", "patients", s.from, s.to, "--cohort", "study")
+	must.Equal(s.T, repeat.members["query_id"] == first.members["query_id"], false)
+	for _, member := range []string{"per_patient", "sums"} {
+		must.Equal(s.T, repeat.members[member], first.members[member])
+	}
+	s.refusesPatients(s.to.Add(time.Hour), "a patient is in only one result")
+}
+
+// refusesPatients waits until the policy refuses res the statistic patients up to a time, with certain words.
+func (s *study) refusesPatients(to time.Time, why string) {
+	s.T.Helper()
+	s.WaitFor(func() error {
+		out, errs, code := harness.RunAs(s.T, s.build, append([]string{"query", "--stat", "patients", "--cohort", "study", "--config", s.File("res")},
+			harness.Between(s.from, to)...)...)
+		if code == 0 {
+			s.T.Fatalf("the query is answered:\n%s", out)
+		}
+		if code != 6 || !strings.Contains(errs, why) {
+			return fmt.Errorf("query = %d, want 6 and %q\n%s%s", code, why, out, errs)
+		}
+		return nil
+	})
 }
 
 // beginsTooEarly is what a variance says about a window with epochs of the replaced keys.
@@ -74,12 +116,13 @@ policy:
 `
 
 // study is a research cluster of statnet up. Its cohort has ten recordings of ten minutes, and the
-// patient live is recorded throughout. dr-a may name everyone, and res has no rights.
+// patient live is recorded throughout. dr-a may name everyone, and res begins without rights.
 type study struct {
 	*ward
 	home, file      string
 	build           string    // that runs the cluster and the commands
 	from, to        time.Time // the hour in which the recordings lie
+	meanRate        float64   // of the recordings' heart rates, in 1/min
 	variance, trend audited   // results of the release
 }
 
@@ -103,7 +146,9 @@ func startStudy(t *testing.T, old string) *study {
 	var patients, patches []string
 	for i := range 10 {
 		id := harness.PatientID(i)
+		in.Intervals = nil
 		in.AddRandomList(t, id, s.from, 2*harness.Epoch)
+		s.meanRate += float64(len(in.Intervals)) / in.Intervals[len(in.Intervals)-1].At.Sub(s.from).Minutes() / 10
 		patients = append(patients, id)
 		patches = append(patches, fmt.Sprintf("      - {id: %s, patient: %[1]s, source: {kind: rr, file: %q, start: %s}}", id, in.Sources[id].File, s.from.Format(time.RFC3339)))
 	}
