@@ -66,6 +66,7 @@ cohorts: # a cohort for research needs at least ten patients, over all hospitals
 
 policy: # a query that no rule permits is refused
   - querier: res
+    # A result of these uses up the files for --stat patients. To compare groups, grant only [patients].
     statistics: [summary, variance, arrhythmia]
     signals: [rr, hr]
     cohorts: [af]
