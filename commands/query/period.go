@@ -12,12 +12,24 @@ import (
 // typedPeriod returns the past part of the request's window. It is empty if the flags give only a
 // length, because the user then has no particular minute in mind.
 func (f *flags) typedPeriod(ask querier.Request, now time.Time) stat.Period {
-	start, err := parseTime(cmp.Or(f.window, f.from), now)
-	isLength := err == nil && start.length
-	if isLength && f.endsNow() {
+	if f.givesOnlyLength(now) {
 		return stat.Period{}
 	}
 	return stat.Period{From: ask.From, To: ask.To}.Before(now)
+}
+
+// chosenEdges reports which edges of the request's window the user has chosen. A day that has passed,
+// as in --window yesterday, has both.
+func (f *flags) chosenEdges(ask querier.Request, now time.Time) (hasFrom, hasTo bool) {
+	if f.givesOnlyLength(now) {
+		return false, false
+	}
+	return true, f.to != "" || ask.To.Before(now)
+}
+
+func (f *flags) givesOnlyLength(now time.Time) bool {
+	start, err := parseTime(cmp.Or(f.window, f.from), now)
+	return err == nil && start.length && f.endsNow()
 }
 
 // endsNow reports whether --to has its default.

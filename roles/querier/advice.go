@@ -8,23 +8,26 @@ import (
 	"statnet/stat"
 )
 
-// allowedQuery returns an example from the first rule that names a cohort or a patient.
+// allowedQuery returns an example from the first rule that names a cohort or a patient. It skips the cohorts
+// that are used up for the statistic patients.
 func (q *Querier) allowedQuery() failure.Allowed {
+	none := failure.Allowed{Querier: q.ID}
 	for _, r := range q.rules() {
 		if len(r.Statistics) == 0 || len(r.Signals) == 0 {
 			continue
 		}
 		example := failure.Allowed{Querier: q.ID, Statistic: r.Statistics[0], Signal: r.Signals[0], Purpose: r.Purpose}
-		if len(r.Cohorts) > 0 {
-			example.Cohort = r.Cohorts[0]
-			return example
+		for _, example.Cohort = range r.Cohorts {
+			if none.UsedUp = q.usedUpExample(example); none.UsedUp == nil {
+				return example
+			}
 		}
-		if named := patientsOf(r); len(named) > 0 {
+		if named := patientsOf(r); len(named) > 0 && example.Cohort == "" {
 			example.Patient = named[0]
 			return example
 		}
 	}
-	return failure.Allowed{Querier: q.ID}
+	return none
 }
 
 // neededGrant returns the right that would allow a query.

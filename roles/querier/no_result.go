@@ -61,7 +61,7 @@ func (q *Querier) noResultError(ctx context.Context, query *fsm.Query) error {
 	case record.OutcomeTooClose:
 		return &retryError{query.ID, failure.Wrap(k, lacks)}
 	case record.OutcomeNoAnswers:
-		k.CatchingUp = q.backlogAt(ctx, query).warnings()
+		k.CatchingUp, k.Repeats = q.backlogAt(ctx, query).warnings(), q.repeatedResult(query.Record)
 		nothingLacks := len(k.CatchingUp) == 0 && len(k.Missing) == 0
 		if nothingLacks && record.AllDeclined(k.Excluded, record.DeclinedNoData) {
 			return failure.Wrap(k, failure.ErrNoData)

@@ -6,10 +6,13 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/config"
 	"statnet/roles/querier/failure"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 
@@ -52,6 +55,8 @@ func (q *Querier) refusedPatientsError(ask Request, rec *record.Query, r *fsm.Re
 			few.Own.Absent, few.Missing = q.withoutStay(rec)
 		}
 		return failure.Wrap(few, r)
+	case r.Rule == "P6" && q.repeatedResult(rec) != nil:
+		return failure.Wrap(failure.PolicyRefusal{Refusal: facts, Allowed: failure.Allowed{UsedUp: q.repeatedResult(rec)}}, r)
 	case r.Rule == "P9" && strings.Contains(r.Text, needsNewKeys):
 		return failure.Wrap(failure.OldProofKeys{Refusal: facts}, r)
 	case r.Rule == "P4" && strings.Contains(r.Text, needsOneStay):
@@ -83,6 +88,55 @@ func (q *Querier) usedUpError(rec *record.Query, earlier, ended *fsm.Query) erro
 	repeat := Request{Spec: stat.Spec{Statistic: stat.Patients, Signal: stat.RR}, Cohort: earlier.Record.Cohort, Purpose: earlier.Record.Purpose}
 	k := failure.UsedUp{Query: rec, Ended: ended, Earlier: earlier, Whose: q.earlierResult(earlier), MayRepeat: slices.ContainsFunc(q.rules(), repeat.allowedBy)}
 	return failure.Wrap(k, failure.ErrNoResult)
+}
+
+// resultAbout returns the oldest audited result that matches and has a present member of a cohort, or nil.
+func (q *Querier) resultAbout(cohort string, matches func(*record.Query) bool) (found *failure.UsedUp) {
+	q.Ledger.View(func(s *fsm.State) {
+		for _, earlier := range s.ReleasedQueries(0) {
+			included := earlier.IncludedPatients()
+			isIncluded := func(id string) bool { return slices.Contains(included, record.PseudonymOf(q.Cluster.Name, id)) }
+			if matches(earlier.Record) && slices.ContainsFunc(q.membersOf(cohort), isIncluded) {
+				found = &failure.UsedUp{Whose: q.earlierResult(earlier)}
+				found.Earlier, _ = s.Query(earlier.ID)
+				return
+			}
+		}
+	})
+	return found
+}
+
+// repeatedResult returns the result that a query of the statistic patients would repeat, or nil.
+func (q *Querier) repeatedResult(rec *record.Query) *failure.UsedUp {
+	if !fsm.CountsPatients(rec) {
+		return nil
+	}
+	return q.resultAbout(rec.Cohort, func(r *record.Query) bool { return fsm.CountsPatients(r) && r.Window() == rec.Window() })
+}
+
+// usedUpExample returns the result that rules out an example, which is about the last day, or nil.
+func (q *Querier) usedUpExample(a failure.Allowed) *failure.UsedUp {
+	if a.Statistic != config.PerPatient || a.Purpose != "research" {
+		return nil
+	}
+	return q.resultAbout(a.Cohort, func(r *record.Query) bool { return fsm.CountsPatients(r) || int64(r.To) > q.Now().Unix()-day })
+}
+
+// describeRecordedTime states the least and the most time of a result's patients, if its answers declare
+// their epochs. Answers with proofs open only the first and the last commitment.
+func describeRecordedTime(query *fsm.Query) string {
+	if !fsm.CountsPatients(query.Record) {
+		return ""
+	}
+	var times []time.Duration
+	for _, epochs := range query.Declared() {
+		var seconds uint64
+		for _, s := range epochs.Spans() {
+			seconds += s.To - s.From
+		}
+		times = append(times, time.Duration(seconds)*time.Second)
+	}
+	return report.DescribeRecordedTimes(times)
 }
 
 // membersOf returns the present members of a cohort, or nil if the policy does not have it.

@@ -72,7 +72,7 @@ func (q *Querier) predictUse(f *Forecast) error {
 	if needsAll {
 		whom = "these "
 	}
-	f.UsesUp = report.DescribeUse(whom + report.CountPatients(len(p.plan.Patients)))
+	f.UsesUp = report.DescribeUse(whom+report.CountPatients(len(p.plan.Patients))) + "; their recordings outside this window can never be added"
 	earlier, how := q.closestResult(p)
 	if earlier == nil {
 		return nil

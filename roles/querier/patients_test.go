@@ -142,7 +142,7 @@ func TestPatientsAreUsedUpExceptForTheRepeat(t *testing.T) {
 		ask := r.request(stat.Patients, "study", 1)
 		f, err := r.dryRun(t, ask)
 		must.OK(t, err)
-		must.Contains(t, f.UsesUp, "these 12 patients for this statistic, for good")
+		must.Contains(t, f.UsesUp, "these 12 patients for this statistic, for good", "outside this window can never be added")
 
 		first := r.mustRun(t, ask)
 		rec, id := first.Query.Record, shortID(first.Query.ID)
@@ -208,7 +208,8 @@ func TestAMemberWithoutDataNamesTheMinimumThatWorks(t *testing.T) {
 	r := newResearch(t, fsmtest.Options{}, researchRule)
 	ask := r.request(stat.Patients, "study", 1)
 	r.absent = []record.Pseudonym{pseudonymOf("p-0001")}
-	r.refuses(t, ask, "only 11 patients with data, and the query requires 12", "p-0001", "--min-cohort 11 ", "may still be importing", "nothing was used up")
+	r.refuses(t, ask, "only 11 patients with data, and the query requires 12", "p-0001", "--min-cohort 11 ", "can then never be added", "nothing was used up",
+		"next:  query a window that includes the recording of every member")
 	r.absent = append(r.absent, pseudonymOf("p-0005"), pseudonymOf("p-0009"))
 	must.Lacks(t, r.refuses(t, ask, "the policy's minimum of 10 rules out"), "--min-cohort 9")
 	r.refuses(t, r.request(stat.Patients, "few", 1), "only 9 patients", "the policy's minimum of 10 rules out")
@@ -277,6 +278,7 @@ func TestPatientsNamesTheGatewayThatItAwaits(t *testing.T) {
 		r.answer, r.Taken = change, nil
 		_, err := r.run(t, r.request(stat.Patients, "study", 1))
 		checkError(t, err, cli.Unavailable, want, "nothing was used up", "next:  repeat the query when")
+		must.ContainsIf(t, nextOf(err), "an import has failed", want == "gw-2 has not committed")
 		must.Equal(t, len(r.Taken), 1)
 	}
 	r.answer = nil
@@ -326,7 +328,7 @@ func TestAdviceCombinesNoExclusiveGrants(t *testing.T) {
 		mayHave bool
 	}{
 		"pooled beside patients":  {rule("dr-a", "patients", "purpose: research"), stat.Variance, "--stat patients --signal rr --window 24h --purpose research --cohort most --dry-run", false},
-		"patients beside pooled":  {rule("dr-a", "mean", "purpose: research"), stat.Patients, "revoke the grant of pooled statistics to dr-a", false},
+		"patients beside pooled":  {rule("dr-a", "mean", "purpose: research"), stat.Patients, "to dr-a, which excludes --stat patients on cohort study; revoking it frees no time", false},
 		"beside another's grant":  {rule("dr-b", "mean", "purpose: clinical"), stat.Patients, "revoke the grant of pooled statistics to dr-b", false},
 		"beside an exempt doctor": {rule("dr-b", "mean", "purpose: clinical, patients: ["+patientIDs(11)+"]"), stat.Patients, "--stat patients --signal rr --purpose research", true},
 	} {
@@ -407,4 +409,87 @@ func TestAFormerMemberDoesNotStandInForAPresentOne(t *testing.T) {
 	_, err := r.run(t, ask)
 	must.Equal(t, errors.Is(err, failure.ErrNoResult), true)
 	must.Equal(t, outcome, record.OutcomeCohortTooSmall)
+}
+
+func nextOf(err error) string {
+	worded, _ := errors.AsType[*cli.Error](explain.Error(err))
+	return worded.Next
+}
+
+func TestAnAuditedWindowOfPatientsIsNotShortened(t *testing.T) {
+	r := newResearch(t, fsmtest.Options{}, strings.Replace(researchRule, "}", ", grain: 1h}", 1))
+	whole := r.request(stat.Patients, "study", 2) // 9:00 to 11:00
+	for want, tt := range map[string]struct {
+		from, to time.Duration
+		hasTo    bool
+	}{
+		"repeat the query at 18 Nov 2026 13:03 UTC or later: --from 2026-11-18T09:00:00Z --to 2026-11-18T13:00:00Z":           {0, 2 * time.Hour, true},
+		"query the enclosing window at 18 Nov 2026 12:03 UTC or later: --from 2026-11-18T09:00:00Z --to 2026-11-18T12:00:00Z": {0, time.Second, true},
+		"query the enclosing window: --from 2026-11-18T09:00:00Z --to 2026-11-18T11:00:00Z":                                   {0, -time.Minute, true},
+		"query the enclosing window: --from 2026-11-18T09:00:00Z":                                                             {5 * time.Minute, time.Minute, false},
+	} {
+		ask := whole
+		ask.From, ask.To, ask.HasFrom, ask.HasTo = ask.From.Add(tt.from), ask.To.Add(tt.to), true, tt.hasTo
+		_, err := r.run(t, ask)
+		checkError(t, err, cli.Usage, "could never be added")
+		must.Equal(t, nextOf(err), want)
+		_, err = r.dryRun(t, ask)
+		checkError(t, err, cli.Usage, want)
+
+		pooled := ask
+		pooled.Spec.Statistic = stat.Mean
+		ask.HasFrom, ask.HasTo = false, false
+		for _, rounded := range []Request{pooled, ask} {
+			_, err = r.dryRun(t, rounded)
+			must.OK(t, err)
+		}
+	}
+	must.Equal(t, len(r.Taken), 0)
+	whole.HasFrom, whole.HasTo = true, true
+	r.mustRun(t, whole)
+}
+
+func TestAnAuditedQueryOfPatientsNamesOneOfSeveralCohorts(t *testing.T) {
+	r := newResearch(t, fsmtest.Options{}, researchRule)
+	_, err := r.run(t, r.request(stat.Patients, "", 1))
+	checkError(t, err, cli.Usage, "--cohort: required", "few most study")
+	_, err = r.dryRun(t, r.request(stat.Mean, "", 1))
+	must.OK(t, err)
+	r = newResearch(t, fsmtest.Options{}, strings.Replace(researchRule, ", most, few", "", 1))
+	r.mustRun(t, r.request(stat.Patients, "", 1))
+}
+
+func TestPatientsStatesTheLeastAndTheMostRecordedTime(t *testing.T) {
+	r := newResearch(t, fsmtest.Options{}, researchRule)
+	r.L.Worn = func(p record.Pseudonym, epoch uint64) bool { return p != pseudonymOf("p-0001") || epoch%12 != 3 }
+	text := printedAs(t, cli.Table, r.q.output(r.mustRun(t, r.request(stat.Patients, "study", 1))))
+	must.Contains(t, text, "\nrecorded ", " 0 h 55 min to 1 h 00 min per patient")
+}
+
+func TestNoExampleIsAboutUsedUpPatients(t *testing.T) {
+	const rule = "{querier: dr-a, statistics: [patients], signals: [rr], cohorts: [most, study], min_cohort: 10, purpose: research, max_repeats: 1}"
+	r := newResearch(t, fsmtest.Options{}, rule)
+	ask, pooled := r.request(stat.Patients, "most", 1), r.request(stat.Mean, "most", 1)
+	open := "statnet report " + shortID(r.mustRun(t, ask).Query.ID)
+	must.Lacks(t, r.refuses(t, pooled, "P1: ", open), "an allowed query")
+
+	r.Change(func(l *fsmtest.Ledger) {
+		l.Must("operator/op-1", l.Policy(fmt.Sprintf("version: 1\ncohorts: [{id: study, patients: [p-0012]}, {id: most, patients: [%s]}]\npolicy: [%s]\n", patientIDs(11), rule)))
+		l.Cut(20)
+	})
+	r.q.Cluster = r.L.State.Cluster()
+	r.refuses(t, pooled, "--cohort study --dry-run")
+	r.refuses(t, ask, "P6: ", open)
+}
+
+func TestAGatewayThatDeclinesARepeatOfPatientsIsNotAwaited(t *testing.T) {
+	r := newResearch(t, fsmtest.Options{}, researchRule)
+	ask := r.request(stat.Patients, "study", 1)
+	first := r.mustRun(t, ask)
+	r.answer = func(id record.Hash, answers map[string]*record.Answer) {
+		answers[gw1] = &record.Answer{QueryID: id, HomeServer: answers[gw1].HomeServer, Outcome: record.DeclinedPolicy}
+	}
+	_, err := r.run(t, ask)
+	must.Contains(t, nextOf(err), "the gateway's log", "replaced or lost", "statnet report "+shortID(first.Query.ID))
+	must.Lacks(t, nextOf(err), "caught up")
 }

@@ -18,6 +18,8 @@ const askOfficer = "ask a data protection officer: only a signed policy document
 func suggest(a failure.Allowed) string {
 	command := fmt.Sprintf("an allowed query: statnet query --stat %s --signal %s --window 24h --purpose %s", a.Statistic, a.Signal, a.Purpose)
 	switch {
+	case a.UsedUp != nil:
+		return fmt.Sprintf("%s has used up patients of cohort %s, so %s%s", a.UsedUp.Whose, a.UsedUp.Earlier.Record.Cohort, adviseOpening(*a.UsedUp), otherPatients)
 	case a.Cohort != "" && a.Statistic == config.PerPatient: // the example's window must not use up the patients
 		return command + " --cohort " + a.Cohort + " --dry-run"
 	case a.Cohort != "":
@@ -53,12 +55,12 @@ func adviseGrant(g failure.Grant) string {
 
 // adviseChoice is the advice about a right that the policy cannot combine with another grant.
 func adviseChoice(g failure.Grant) string {
-	other := "--stat patients"
+	other, limit := "--stat patients", ""
 	if string(g.Spec.Statistic) == config.PerPatient {
-		other = "pooled statistics"
+		other, limit = "pooled statistics", "; revoking it frees no time that a pooled result has already used up"
 	}
-	return fmt.Sprintf("ask an operator for a cohort of other patients, or to revoke the grant of %s to %s, which excludes --stat %s on cohort %s",
-		other, g.ExcludedBy, g.Spec.Statistic, g.Cohort)
+	return fmt.Sprintf("ask an operator for a cohort of other patients, or to revoke the grant of %s to %s, which excludes --stat %s on cohort %s%s",
+		other, g.ExcludedBy, g.Spec.Statistic, g.Cohort, limit)
 }
 
 // adviseChange says how a rule that does not cover a trend could be made to.

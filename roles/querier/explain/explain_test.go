@@ -46,6 +46,7 @@ func examples() []failure.Kind {
 		failure.CheckFailed{}, failure.NoStays{}, failure.TooFewStays{}, failure.TooFewRecorded{}, failure.NothingReadable{Missing: late}, failure.NotRetried{Attempt: failure.Overlap{}},
 		failure.NotCounted{Gateways: []string{"gw-1"}},
 
+		failure.SeveralCohorts{}, failure.WindowWouldShrink{},
 		failure.UsedUp{Query: &record.Query{}, Earlier: &fsm.Query{Record: &record.Query{}}}, failure.TooFewCounted{}, failure.TooLittleCover{Refusal: rule("P3")},
 		failure.CountedTwice{Refusal: rule("P4")}, failure.OldProofKeys{Refusal: rule("P9")}, failure.NotIndividual{Refusal: rule("P1")},
 	}

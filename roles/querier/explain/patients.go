@@ -28,6 +28,11 @@ func aboutPatients(kind failure.Kind, _ error) wording {
 	switch k := kind.(type) {
 	case failure.UsedUp:
 		return usedUp(k)
+	case failure.SeveralCohorts:
+		return usage("%s: required, as the policy grants you this statistic for several: %s", Arg{Name: "cohort"}, strings.Join(k.Granted, " ")).
+			because("the result would use up the patients of its cohort for good; " + notSent)
+	case failure.WindowWouldShrink:
+		return windowWouldShrink(k)
 	case failure.TooFewCounted:
 		w := tooFewCounted(k)
 		w.terminal.What = "plan the query: too few patients"
@@ -58,6 +63,22 @@ func aboutPatients(kind failure.Kind, _ error) wording {
 }
 
 func timeOf(unix uint64) time.Time { return time.Unix(int64(unix), 0).UTC() } // package record bounds the value
+
+func windowWouldShrink(k failure.WindowWouldShrink) wording {
+	w, next := usage("window: its end cannot be queried yet"), "repeat the query"
+	if k.IsOffGrain {
+		w, next = usage("window: would be rounded inwards"), "query the enclosing window"
+	}
+	if !k.Ready.IsZero() {
+		next += " at " + k.Ready.Local().Format(spanLayout) + " or later"
+	}
+	next += ": --from " + k.From.Format(time.RFC3339)
+	if !k.To.IsZero() {
+		next += " --to " + k.To.Format(time.RFC3339)
+	}
+	w.terminal.Next = next
+	return w.because("a shortened window would use up the patients, and their recordings outside it could never be added; " + notSent)
+}
 
 func usedUp(k failure.UsedUp) wording {
 	operation, earlier := "plan the query", k.Earlier.Record
@@ -110,9 +131,12 @@ func repeatCommand(q *fsm.Query) string {
 
 // tooFewCounted gives the cause and the advice. The caller says what has failed.
 func tooFewCounted(k failure.TooFewCounted) wording {
-	state, next := "with data", "a gateway may still be importing, so look at statnet status and repeat the query when it is done"
-	if k.ByStays {
+	state, next := "with data", "query a window that includes the recording of every member; or wait, if statnet status shows that a gateway is still importing"
+	switch {
+	case k.ByStays:
 		state, next = "that can be queried", "query a time at which enough patients were admitted and in the cohort"
+	case len(k.CatchingUp) > 0:
+		next = "a gateway may still be importing, so look at statnet status and repeat the query when it is done"
 	}
 	cause := fmt.Sprintf("this window has only %s %s, and the query requires %d", cli.Count(int(k.Patients), "patient"), state, k.Minimum)
 	policyMinimum := k.Minimum
@@ -123,7 +147,7 @@ func tooFewCounted(k failure.TooFewCounted) wording {
 		cause += "; not included: " + report.ListNames(k.Own.Absent)
 	}
 	if k.Patients >= policyMinimum {
-		next += fmt.Sprintf("; or give --min-cohort %d for a result without the others, who can never be added to an audited one", k.Patients)
+		next += fmt.Sprintf("; or give --min-cohort %d for a result without the others, who can then never be added to an audited one", k.Patients)
 	} else {
 		next += fmt.Sprintf("; or query a window or a cohort with more patients, because the policy's minimum of %d rules out a smaller --min-cohort", policyMinimum)
 	}
@@ -151,7 +175,11 @@ func noPatientsResult(k failure.NoResult) (w wording, ok bool) {
 
 func incomplete(k failure.NoResult) wording {
 	var states []string
+	isUncommitted := false
 	for _, path := range k.Query.Incomplete() {
+		if a := k.Query.Answers[path]; a != nil && a.Stands() {
+			isUncommitted = true
+		}
 		states = append(states, strings.TrimPrefix(path, record.RoleGateway+"/")+" "+describeAwaited(k.Query.Answers[path]))
 	}
 	cause := "the statistic patients needs all of every gateway's time, but " + report.ListNames(states)
@@ -165,8 +193,21 @@ func incomplete(k failure.NoResult) wording {
 		return w.advising("waiting does not help: query a window without the time that cannot be committed")
 	case record.AnyDeclined(k.Excluded, record.DeclinedBudget):
 		return w.advising("repeat the query after midnight UTC, or ask an operator for a higher budget in the policy")
+	case record.AnyDeclined(k.Excluded, record.DeclinedPolicy):
+		w.terminal.Next = adviseOnDeclined(k.Repeats)
+	case isUncommitted:
+		w.terminal.Next += "; if the time is then still not committed, an import has failed: the gateway's operator repairs the file and imports it again, or ends the stay"
 	}
 	return w
+}
+
+// adviseOnDeclined is the advice about a gateway that has declined by policy. earlier may be nil.
+func adviseOnDeclined(earlier *failure.UsedUp) string {
+	next := "the gateway's log says why it has declined; if an identical query is still open, repeat this one when that has ended"
+	if earlier == nil {
+		return next
+	}
+	return fmt.Sprintf("%s; if a recording was replaced or lost since %s, %s%s", next, earlier.Whose, adviseOpening(*earlier), otherPatients)
 }
 
 // describeAwaited says why a gateway's answer is not enough for the statistic patients. a may be nil.

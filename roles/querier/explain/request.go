@@ -56,9 +56,10 @@ func aboutRequest(kind failure.Kind, cause error) wording {
 	return wording{}
 }
 
+const spanLayout = "2 Jan 2006 15:04 MST"
+
 func formatSpan(from, to time.Time) string {
-	const layout = "2 Jan 2006 15:04 MST"
-	return from.Local().Format(layout) + " to " + to.Local().Format(layout)
+	return from.Local().Format(spanLayout) + " to " + to.Local().Format(spanLayout)
 }
 
 func unknownPatient(k failure.UnknownPatient) wording {

@@ -1,6 +1,8 @@
 package failure
 
 import (
+	"time"
+
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/roles/querier/report"
@@ -17,6 +19,20 @@ type UsedUp struct {
 	Earlier   *fsm.Query
 	Whose     report.EarlierResult
 	MayRepeat bool // the policy allows the querier the earlier query
+}
+
+// SeveralCohorts is an audited query of the statistic patients that names none of several granted cohorts.
+type SeveralCohorts struct {
+	invalid
+	Granted []string
+}
+
+// WindowWouldShrink is an audited query of the statistic patients that would lose time at a chosen edge.
+type WindowWouldShrink struct {
+	invalid
+	From, To   time.Time // the enclosing window; To is zero if the user has chosen no end
+	IsOffGrain bool
+	Ready      time.Time // from when the enclosing window can be queried; zero if it can already
 }
 
 // TooFewCounted is a query of the statistic patients that would count fewer patients than it requires.

@@ -17,6 +17,8 @@ type Allowed struct {
 	Querier                    string
 	Statistic, Signal, Purpose string
 	Cohort, Patient            string
+
+	UsedUp *UsedUp // replaces the example, if an earlier result rules that out; it has only Earlier and Whose
 }
 
 // Grant is the right that would allow a query. Cohort or Patients is empty if the querier gave no name,

@@ -34,6 +34,7 @@ type NoResult struct {
 	Missing           []report.MissingPart // the parts for which the ledger or a gateway gives a reason
 	CatchingUp        []string             // warnings about the gateways that are proving their past
 	OwnMinimum        *OwnMinimum          // nil unless the query has too few patients for its own minimum
+	Repeats           *UsedUp              // see [Allowed]; nil unless the query has the window of an earlier result of patients
 	Verifiers, Quorum int
 }
 
