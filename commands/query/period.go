@@ -18,15 +18,6 @@ func (f *flags) typedPeriod(ask querier.Request, now time.Time) stat.Period {
 	return stat.Period{From: ask.From, To: ask.To}.Before(now)
 }
 
-// chosenEdges reports which edges of the request's window the user has chosen. A day that has passed,
-// as in --window yesterday, has both.
-func (f *flags) chosenEdges(ask querier.Request, now time.Time) (hasFrom, hasTo bool) {
-	if f.givesOnlyLength(now) {
-		return false, false
-	}
-	return true, f.to != "" || ask.To.Before(now)
-}
-
 func (f *flags) givesOnlyLength(now time.Time) bool {
 	start, err := parseTime(cmp.Or(f.window, f.from), now)
 	return err == nil && start.length && f.endsNow()

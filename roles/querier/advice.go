@@ -1,8 +1,10 @@
 package querier
 
 import (
+	"cmp"
 	"slices"
 
+	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/roles/querier/failure"
 	"statnet/stat"
@@ -72,5 +74,9 @@ func (q *Querier) refusedDraftError(ask Request, rec *record.Query, refusal erro
 	if !lacksRule || slices.ContainsFunc(q.rules(), anyPurpose.allowedBy) {
 		return q.blameOwnMinimum(rec, r, q.refusalError(planning, refusal))
 	}
-	return failure.Wrap(failure.PolicyRefusal{Refusal: factsOf(planning, r), Allowed: q.allowedQuery(), Grant: new(q.neededGrant(ask))}, refusal)
+	allowed := q.allowedQuery()
+	if allowed.UsedUp != nil { // the result about the requested cohort says most
+		allowed.UsedUp = cmp.Or(q.resultAbout(ask.Cohort, fsm.CountsPatients), allowed.UsedUp)
+	}
+	return failure.Wrap(failure.PolicyRefusal{Refusal: factsOf(planning, r), Allowed: allowed, Grant: new(q.neededGrant(ask))}, refusal)
 }

@@ -26,15 +26,15 @@ func (q *Querier) checkDeliberate(rec *record.Query, ask Request, rule config.Ru
 	if ask.Cohort == "" && len(granted) > 1 {
 		return failure.New(failure.SeveralCohorts{Granted: granted})
 	}
+	if !ask.HasEdges {
+		return nil
+	}
 	var k failure.WindowWouldShrink
 	k.From, _ = q.roundBothWays(ask.From, rule.Grain)
-	k.IsOffGrain = ask.HasFrom && !k.From.Equal(ask.From)
-	if ask.HasTo {
-		_, k.To = q.roundBothWays(ask.To, rule.Grain)
-		k.IsOffGrain = k.IsOffGrain || !k.To.Equal(ask.To)
-		if ready := k.To.Add(EpochDelay); ready.After(q.Now()) {
-			k.Ready = ready
-		}
+	_, k.To = q.roundBothWays(ask.To, rule.Grain)
+	k.IsOffGrain = !k.From.Equal(ask.From) || !k.To.Equal(ask.To)
+	if ready := k.To.Add(EpochDelay); ready.After(q.Now()) {
+		k.Ready = ready
 	}
 	if k.IsOffGrain || !k.Ready.IsZero() {
 		return failure.New(k)

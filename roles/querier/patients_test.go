@@ -419,33 +419,30 @@ func nextOf(err error) string {
 func TestAnAuditedWindowOfPatientsIsNotShortened(t *testing.T) {
 	r := newResearch(t, fsmtest.Options{}, strings.Replace(researchRule, "}", ", grain: 1h}", 1))
 	whole := r.request(stat.Patients, "study", 2) // 9:00 to 11:00
-	for want, tt := range map[string]struct {
-		from, to time.Duration
-		hasTo    bool
-	}{
-		"repeat the query at 18 Nov 2026 13:03 UTC or later: --from 2026-11-18T09:00:00Z --to 2026-11-18T13:00:00Z":           {0, 2 * time.Hour, true},
-		"query the enclosing window at 18 Nov 2026 12:03 UTC or later: --from 2026-11-18T09:00:00Z --to 2026-11-18T12:00:00Z": {0, time.Second, true},
-		"query the enclosing window: --from 2026-11-18T09:00:00Z --to 2026-11-18T11:00:00Z":                                   {0, -time.Minute, true},
-		"query the enclosing window: --from 2026-11-18T09:00:00Z":                                                             {5 * time.Minute, time.Minute, false},
+	for want, tt := range map[string]struct{ from, to time.Duration }{
+		"repeat the query at 18 Nov 2026 13:03 UTC or later: --from 2026-11-18T09:00:00Z --to 2026-11-18T13:00:00Z":           {0, 2 * time.Hour},
+		"query the enclosing window at 18 Nov 2026 12:03 UTC or later: --from 2026-11-18T09:00:00Z --to 2026-11-18T12:00:00Z": {0, time.Second},
+		"query the enclosing window: --from 2026-11-18T09:00:00Z --to 2026-11-18T11:00:00Z":                                   {0, -time.Minute},
+		"query the enclosing window: --from 2026-11-18T08:00:00Z --to 2026-11-18T11:00:00Z":                                   {-5 * time.Minute, 0},
 	} {
 		ask := whole
-		ask.From, ask.To, ask.HasFrom, ask.HasTo = ask.From.Add(tt.from), ask.To.Add(tt.to), true, tt.hasTo
+		ask.From, ask.To, ask.HasEdges = ask.From.Add(tt.from), ask.To.Add(tt.to), true
 		_, err := r.run(t, ask)
 		checkError(t, err, cli.Usage, "could never be added")
-		must.Equal(t, nextOf(err), want)
+		must.Contains(t, nextOf(err), want)
 		_, err = r.dryRun(t, ask)
 		checkError(t, err, cli.Usage, want)
 
 		pooled := ask
 		pooled.Spec.Statistic = stat.Mean
-		ask.HasFrom, ask.HasTo = false, false
+		ask.HasEdges = false
 		for _, rounded := range []Request{pooled, ask} {
 			_, err = r.dryRun(t, rounded)
 			must.OK(t, err)
 		}
 	}
 	must.Equal(t, len(r.Taken), 0)
-	whole.HasFrom, whole.HasTo = true, true
+	whole.HasEdges = true
 	r.mustRun(t, whole)
 }
 
@@ -471,7 +468,7 @@ func TestNoExampleIsAboutUsedUpPatients(t *testing.T) {
 	r := newResearch(t, fsmtest.Options{}, rule)
 	ask, pooled := r.request(stat.Patients, "most", 1), r.request(stat.Mean, "most", 1)
 	open := "statnet report " + shortID(r.mustRun(t, ask).Query.ID)
-	must.Lacks(t, r.refuses(t, pooled, "P1: ", open), "an allowed query")
+	must.Lacks(t, r.refuses(t, pooled, "P1: ", open, "of cohort most"), "an allowed query")
 
 	r.Change(func(l *fsmtest.Ledger) {
 		l.Must("operator/op-1", l.Policy(fmt.Sprintf("version: 1\ncohorts: [{id: study, patients: [p-0012]}, {id: most, patients: [%s]}]\npolicy: [%s]\n", patientIDs(11), rule)))

@@ -55,12 +55,12 @@ func adviseGrant(g failure.Grant) string {
 
 // adviseChoice is the advice about a right that the policy cannot combine with another grant.
 func adviseChoice(g failure.Grant) string {
-	other, limit := "--stat patients", ""
+	other := "--stat patients"
 	if string(g.Spec.Statistic) == config.PerPatient {
-		other, limit = "pooled statistics", "; revoking it frees no time that a pooled result has already used up"
+		other = "pooled statistics"
 	}
-	return fmt.Sprintf("ask an operator for a cohort of other patients, or to revoke the grant of %s to %s, which excludes --stat %s on cohort %s%s",
-		other, g.ExcludedBy, g.Spec.Statistic, g.Cohort, limit)
+	return fmt.Sprintf("ask an operator for a cohort of other patients, or to revoke the grant of %s to %s, which excludes --stat %s on cohort %s; "+
+		"revoking it frees no time that a result has already used up", other, g.ExcludedBy, g.Spec.Statistic, g.Cohort)
 }
 
 // adviseChange says how a rule that does not cover a trend could be made to.

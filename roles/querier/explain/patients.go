@@ -72,9 +72,9 @@ func windowWouldShrink(k failure.WindowWouldShrink) wording {
 	if !k.Ready.IsZero() {
 		next += " at " + k.Ready.Local().Format(spanLayout) + " or later"
 	}
-	next += ": --from " + k.From.Format(time.RFC3339)
-	if !k.To.IsZero() {
-		next += " --to " + k.To.Format(time.RFC3339)
+	next += ": --from " + k.From.Format(time.RFC3339) + " --to " + k.To.Format(time.RFC3339)
+	if !k.Ready.IsZero() {
+		next += "; or give an earlier --to, if no recording reaches beyond it"
 	}
 	w.terminal.Next = next
 	return w.because("a shortened window would use up the patients, and their recordings outside it could never be added; " + notSent)

@@ -30,7 +30,7 @@ type SeveralCohorts struct {
 // WindowWouldShrink is an audited query of the statistic patients that would lose time at a chosen edge.
 type WindowWouldShrink struct {
 	invalid
-	From, To   time.Time // the enclosing window; To is zero if the user has chosen no end
+	From, To   time.Time // the enclosing window
 	IsOffGrain bool
 	Ready      time.Time // from when the enclosing window can be queried; zero if it can already
 }
