@@ -4,6 +4,7 @@ package update
 
 import (
 	"fmt"
+	"math"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -97,7 +98,7 @@ func (w *ward) awaitUpgrade() {
 // keepAsking has the doctor ask continually with this build. The function that it returns stops her,
 // and returns the longest time between two results.
 func (w *ward) keepAsking() (stop func() time.Duration) {
-	a := w.askEach(0, fmt.Sprint(w.sums), func(attempt int) []string { return w.variance(attempt) })
+	a := w.askEach(0, fmt.Sprint(w.sums), math.MaxInt64, func(attempt int) []string { return w.variance(attempt) })
 	return func() time.Duration {
 		a.again(w.T)
 		a.stop()

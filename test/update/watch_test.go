@@ -120,22 +120,29 @@ func (u *rolling) sameLedger(before [][]byte, verifiers []string) {
 // asking is a querier that repeats one query in the background.
 type asking struct {
 	answers atomic.Int64
+	awaited atomic.Int64  // the number of answers for which [asking.again] waits
 	pause   time.Duration // the longest without one; to be read after stop
 	stop    func()
 }
 
 // askAlways asks until stop. It counts the results that have the given exit code and include every
-// gateway, and each of them must have the wanted sums.
+// gateway, and each of them must have the wanted sums. After half of the repeats that the policy allows, it
+// asks only for [asking.again], so that a slow update does not use them up.
 func (u *rolling) askAlways(exit int, want string, args ...string) *asking {
-	return u.askEach(exit, want, func(int) []string { return args })
+	return u.askEach(exit, want, config.DefaultMaxRepeats/2, func(int) []string { return args })
 }
 
-// askEach is [rolling.askAlways] with arguments that depend on the number of the attempt.
-func (u *rolling) askEach(exit int, want string, args func(attempt int) []string) *asking {
+// askEach is [rolling.askAlways] with arguments that depend on the number of the attempt. It stops asking of
+// its own accord after enough answers.
+func (u *rolling) askEach(exit int, want string, enough int64, args func(attempt int) []string) *asking {
 	a, attempts := &asking{}, 0
 	query := []string{"query", "--config", u.File("dr-a"), "--data-dir", filepath.Join(u.T.TempDir(), "asking")}
 	a.stop = testkit.Run(u.T, func(ctx context.Context) error {
 		for last := time.Now(); clock.Sleep(ctx, 500*time.Millisecond); {
+			if a.answers.Load() >= max(enough, a.awaited.Load()) {
+				last = time.Now()
+				continue
+			}
 			attempts++
 			out, _, code := program.Run(harness.MaxWait, harness.Binary, slices.Concat(query, args(attempts))...)
 			var got harness.Answer
@@ -158,6 +165,7 @@ func (u *rolling) askEach(exit int, want string, args func(attempt int) []string
 func (a *asking) again(t testing.TB) {
 	t.Helper()
 	was := a.answers.Load()
+	a.awaited.Store(was + 2)
 	for deadline := time.Now().Add(harness.MaxWait); a.answers.Load() < was+2; time.Sleep(200 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("no query is answered; %d were", was)
