@@ -8,7 +8,7 @@ import (
 )
 
 // proverGCPercent is the GOGC of a process that holds proving keys.
-const proverGCPercent = 33
+const proverGCPercent = 66
 
 // limitHeapGrowth lowers the garbage collector's goal once the proving keys of these circuits are
 // loaded, and releases the memory that loading took. The keys are then most of the heap. They have

@@ -16,7 +16,7 @@ func TestOnlyProvingKeysLimitTheHeapsGrowth(t *testing.T) {
 		areTestKeys      bool
 		want             int
 	}{
-		{"a gateway", record.RoleGateway, "", false, 33},
+		{"a gateway", record.RoleGateway, "", false, 66},
 		{"a verifier", record.RoleVerifier, "", false, unchanged},
 		{"test keys", record.RoleGateway, "", true, unchanged},
 		{"the user has set GOGC", record.RoleGateway, "100", false, unchanged},
