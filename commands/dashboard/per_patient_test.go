@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"statnet/chain/record"
 	"statnet/config"
@@ -23,7 +22,7 @@ import (
 func keepPerPatient(t *testing.T, q *querier.Querier) string {
 	t.Helper()
 	leaf, err := record.Seal(q.Origin, q.Signer, &record.Query{Statistic: "patients", Params: []byte("v1 rr"), From: 3600, To: 7200, Cohort: "all", MinCohort: 1,
-		Purpose: "research", NotAfter: uint64(time.Now().UnixMilli()), TimeoutMS: 60_000, Coordinator: "server/s1"})
+		Purpose: "research", NotAfter: 7_500_000, TimeoutMS: 60_000, Coordinator: "server/s1"})
 	must.OK(t, err)
 	e, err := record.Decode(leaf)
 	must.OK(t, err)
