@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	bolt "go.etcd.io/bbolt"
+
 	"statnet/chain"
 	"statnet/chain/internal/ledger"
 	"statnet/chain/internal/ledgertest"
@@ -62,4 +64,26 @@ func TestDamageThatAStartMissesEndsInARepair(t *testing.T) {
 	}
 	h.start("v4")
 	h.cosigned(h.node("v1").Status().Size)
+}
+
+// TestADamagedCutStopsTheLeader damages the stored CUT while the verifier runs. It can post no further CUT, so it must
+// stop and name the file, and a repair must bring it back.
+func TestADamagedCutStopsTheLeader(t *testing.T) {
+	t.Parallel()
+	h, _ := worked(t, nil)
+	file := filepath.Join(h.path("v4"), "ledger.db")
+	n := h.open("v4")
+	must.OK(t, n.replica.DB.Update(func(tx *bolt.Tx) error {
+		return n.replica.DB.Bucket(tx, ledger.BucketState).Put([]byte("cut"), []byte("no checksum"))
+	}))
+	must.Equal(t, ledgertest.DamagedFile(n.postCut(t.Context(), n.cutView().last, clocksWait)), file)
+	must.Equal(t, ledgertest.DamagedFile(n.replica.DB.Damage()), file)
+	must.Equal(t, ledgertest.DamagedFile(n.Run(t.Context())), file)
+
+	done, err := h.repairIn(h.path("v4"))
+	must.OK(t, err)
+	must.Equal(t, done.Ledger, `state "cut": checksum mismatch`)
+	h.start("v4")
+	index := h.submit("v1", h.audit("gateway/gw-2", 0))
+	h.eventually("a signature of v4", func() bool { return h.node("v4").Status().Signed > index })
 }

@@ -34,12 +34,23 @@ func (l *Ledger) checkAllLeaves() error {
 	})
 }
 
+// checkAllValues checks every value that [PutValue] has stored. There are few of
+// them at any age, so every start can afford it.
+func (l *Ledger) checkAllValues(tx *bolt.Tx) error {
+	for _, bucket := range valueBuckets {
+		if err := checkValues(l.DB.Bucket(tx, bucket).CheckAll(), bucket); err != nil {
+			return l.DB.Fail("%v", err)
+		}
+	}
+	return nil
+}
+
 func checkContents(tx *bolt.Tx) error {
 	if first, _ := tx.Cursor().First(); first == nil {
 		return nil // the creation was interrupted
 	}
-	for _, bucket := range []string{BucketNote, BucketState} {
-		if err := checkValues(tx, bucket); err != nil {
+	for _, bucket := range valueBuckets {
+		if err := checkValues(tx.Bucket([]byte(bucket)), bucket); err != nil {
 			return err
 		}
 	}
@@ -47,8 +58,7 @@ func checkContents(tx *bolt.Tx) error {
 }
 
 // checkValues checks the checksums in a bucket that [PutValue] writes.
-func checkValues(tx *bolt.Tx, bucket string) error {
-	values := tx.Bucket([]byte(bucket))
+func checkValues(values *bolt.Bucket, bucket string) error {
 	if values == nil {
 		return errors.New("a bucket is missing")
 	}

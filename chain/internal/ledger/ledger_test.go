@@ -84,18 +84,30 @@ func TestReadLedger(t *testing.T) {
 	if _, ok := l.FindLeaf(make([]byte, 40)); ok {
 		t.Error("an unknown key was found")
 	}
-	err = l.DB.Update(func(tx *bolt.Tx) error {
-		return errors.Join(tx.Bucket([]byte(ledger.BucketLeaf)).Put(ledger.BE64(2), []byte("other")), tx.Bucket([]byte(ledger.BucketNote)).Put([]byte("newest"), []byte("ab")))
-	})
-	must.OK(t, err)
-	if _, err := l.ReadValue(ledger.BucketNote, "newest"); ledgertest.DamagedFile(err) == "" {
-		t.Errorf("a value too short for its checksum: %v, want damage", err)
-	}
 	if v, err := l.ReadValue(ledger.BucketNote, "none"); v != nil || err != nil {
 		t.Errorf("a value that was never written: %q, %v; want neither", v, err)
 	}
+	must.OK(t, l.DB.Update(func(tx *bolt.Tx) error {
+		return tx.Bucket([]byte(ledger.BucketLeaf)).Put(ledger.BE64(2), []byte("other"))
+	}))
 	if _, err := l.Leaf(2); ledgertest.DamagedFile(err) == "" {
 		t.Errorf("an altered leaf: %v, want damage", err)
+	}
+}
+
+// TestAStartChecksEveryValue damages values that a start has no need to read. The file has no mark of earlier damage.
+func TestAStartChecksEveryValue(t *testing.T) {
+	src := ledgertest.Tallied(t, 1)
+	for _, tt := range []struct{ name, bucket, value string }{
+		{"a wrong checksum", ledger.BucketState, "another value"},
+		{"a value that is shorter than a checksum", ledger.BucketNote, "ab"},
+	} {
+		path := filepath.Join(t.TempDir(), "ledger.db")
+		must.OK(t, ledgertest.Open(t, path, src).Close())
+		ledgertest.EditFile(t, path, func(tx *bolt.Tx) error { return tx.Bucket([]byte(tt.bucket)).Put([]byte("unread"), []byte(tt.value)) })
+		if _, err := ledger.Open(path, disk.OpenLog, src.Leaves[0], src.Cluster, ledger.RealState); ledgertest.DamagedFile(err) != path {
+			t.Errorf("%s: %v, want damage of %s", tt.name, err, path)
+		}
 	}
 }
 

@@ -6,9 +6,10 @@ import (
 	"hash/crc32"
 
 	bolt "go.etcd.io/bbolt"
-
-	"statnet/internal/disk"
 )
+
+// valueBuckets are the buckets that [PutValue] writes.
+var valueBuckets = []string{BucketNote, BucketState}
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -26,7 +27,7 @@ func (l *Ledger) getValue(tx *bolt.Tx, bucket, key string) ([]byte, error) {
 		return nil, nil
 	}
 	if !hasChecksum(bucket, key, v) {
-		return nil, disk.Damaged(l.Path, "%s %q: checksum mismatch", bucket, key)
+		return nil, l.DB.Fail("%s %q: checksum mismatch", bucket, key)
 	}
 	return bytes.Clone(v[4:]), nil
 }
