@@ -15,6 +15,7 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/blob"
+	"statnet/chain/internal/ledger"
 	"statnet/chain/internal/ledgertest"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
@@ -46,6 +47,9 @@ func worked(t *testing.T, edit func(*Config)) (h *harness, digest blob.Digest) {
 	}
 	h.eventually("signature of v4", func() bool { return h.node("v4").Status().Signed > 10 })
 	h.stop("v4")
+	h.with("v4", func(n *Node) { // as the next batch would; until then only a note that v4 has cosigned shows a lost signature
+		must.OK(t, n.replica.WriteValue(ledger.BucketState, "signed", ledger.BE64(n.lastSigned())))
+	})
 	return h, digest
 }
 
