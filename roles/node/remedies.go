@@ -59,8 +59,11 @@ func (r Remedies) forVerifier(file string) string {
 	case name == "raft.db", strings.HasSuffix(name, ".journal"):
 		return r.ForLostVerifier()
 	}
-	service := nodeconfig.ServiceOf(r.Node)
-	return "statnet verifier repair --config " + cli.QuotePath(r.Node.File) + "; before that: " + service.Stop() + "; afterwards: " + service.Start()
+	service, repair := nodeconfig.ServiceOf(r.Node), "statnet verifier repair --config "+cli.QuotePath(r.Node.File)
+	if service.IsChildOfUp() {
+		return repair + "; the repair needs the other verifiers, so keep this command running, which then restarts the verifier: " + service.Start()
+	}
+	return repair + "; before that: " + service.Stop() + "; afterwards: " + service.Start()
 }
 
 // ForLostVerifier returns the remedy for a verifier that has diverged, or no longer knows what it has voted and signed.

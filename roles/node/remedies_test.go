@@ -55,6 +55,17 @@ func inOrder(t *testing.T, text string, parts ...string) {
 	}
 }
 
+func TestARepairUnderUpLeavesTheOtherVerifiersRunning(t *testing.T) {
+	t.Parallel()
+	c := newComputer(t)
+	file := filepath.Join(c.Node.DataDir, "ledger.db")
+	inOrder(t, c.ForDamage(file), "statnet verifier repair", "keep this command running", "statnet up --dir "+cli.QuotePath(c.dir))
+	must.Lacks(t, c.ForDamage(file), "stop")
+
+	c.Node.Dir = t.TempDir() // outside any ward
+	inOrder(t, c.ForDamage(file), "statnet verifier repair", "before that: stop statnet verifier", "afterwards: statnet verifier --config")
+}
+
 func TestALostVerifierOfAWardReturnsByARestore(t *testing.T) {
 	t.Parallel()
 	c := newComputer(t)

@@ -82,12 +82,18 @@ func (s Service) Start() string {
 	return "statnet " + s.Command + " --config " + cli.QuotePath(filepath.Join(s.Dir, "node.yaml"))
 }
 
+// IsChildOfUp reports whether statnet up runs the service in the foreground. It then stops only together
+// with the other nodes of its computer, and up restarts it whenever it ends.
+func (s Service) IsChildOfUp() bool {
+	return s.unit() == "" && WardOf(s.Dir) != "" && !s.isEnrolledGateway()
+}
+
 // Stop says how to stop the service.
 func (s Service) Stop() string {
 	switch {
 	case s.unit() != "":
 		return "sudo systemctl stop " + s.unit()
-	case WardOf(s.Dir) != "" && !s.isEnrolledGateway():
+	case s.IsChildOfUp():
 		return "stop statnet up"
 	}
 	return "stop statnet " + s.Command
