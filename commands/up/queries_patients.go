@@ -52,12 +52,19 @@ func (s study) afterEarlierResults(q query) query {
 		}
 		repeat := q
 		repeat.window, repeat.size, repeat.isOmitted = earlier.Record.Window(), int(earlier.Minimum), false
-		if s.canRepeat(earlier, q.cohort) && s.isAuthorised(repeat) {
-			repeat.note = fmt.Sprintf("Cohort %s is in the result of query %x, so its query of --stat patients repeats that one, and adds no recording.", q.cohort, earlier.ID[:8])
-			return repeat
+		reason := "has used up some of its recordings"
+		if s.canRepeat(earlier, q.cohort) {
+			if s.isAuthorised(repeat) {
+				repeat.note = fmt.Sprintf("Cohort %s is in the result of query %x, so the query of %s with --stat patients repeats that one, and adds no recording.",
+					q.cohort, earlier.ID[:8], q.rule.Querier)
+				return repeat
+			}
+			reason = "has counted its patients, and the policy does not allow the repeat"
 		}
-		q.isOmitted = true
-		q.note = fmt.Sprintf("Cohort %s gets no query of --stat patients, because the result of query %x has used up some of its recordings.", q.cohort, earlier.ID[:8])
+		if !q.isOmitted { // the note names the oldest result, as the querier's refusals do
+			q.isOmitted = true
+			q.note = fmt.Sprintf("Cohort %s gets no query of %s with --stat patients, because the result of query %x %s.", q.cohort, q.rule.Querier, earlier.ID[:8], reason)
+		}
 	}
 	return q
 }

@@ -59,7 +59,7 @@ func studyOnLedger(t *testing.T, o fsmtest.Options) (*fsmtest.Ledger, study) {
 	l := fsmtest.Keyed(t, o)
 	all := l.Cluster.Cohorts[0].Patients
 	l.Must("operator/op-1", l.Policy(fmt.Sprintf("version: 1\ncohorts: [{id: x, patients: [%s]}, {id: y, patients: [%s]}, {id: xy, patients: [%[1]s, %[2]s]}]\n"+
-		"policy: [{querier: dr-a, statistics: [patients], signals: [rr], cohorts: [x, y, xy], min_cohort: 10, purpose: research},\n"+
+		"policy: [{querier: dr-a, statistics: [patients], signals: [rr], cohorts: [x, y, xy], min_cohort: 10, purpose: research, max_repeats: 2},\n"+
 		"  {querier: dr-a, statistics: [mean], signals: [rr], cohorts: [x], min_cohort: 10, purpose: research}]\n", strings.Join(all[:11], ", "), strings.Join(all[11:], ", "))))
 	s := study{state: l.State, recordings: catalogue{}, now: l.NowMS / 1000}
 	for _, p := range all {
@@ -79,6 +79,27 @@ func printedPatients(s study) (cautions string, queries []string) {
 	return strings.Join(s.cautions(all), "\n"), queries
 }
 
+// queryX releases a statistic of cohort x for two hours.
+func queryX(l *fsmtest.Ledger, statistic stat.Statistic, from uint64) {
+	q := l.QueryRecord()
+	q.Cohort, q.PolicyLeaf = "x", l.State.Policy().Leaf
+	q.Statistic, q.Params, q.Purpose = string(statistic), stat.Spec{Statistic: statistic, Signal: stat.RR}.Params(), "research"
+	q.From, q.To, q.MinCohort = from, from+2*hour, 10
+	l.State.SetSubject(fsmtest.Doctor, q)
+	l.Run(q)
+}
+
+func TestTheLimitOfRepeatsIsNamedWithTheFirstResult(t *testing.T) {
+	l, s := studyOnLedger(t, fsmtest.Options{})
+	for range 2 {
+		queryX(l, stat.Patients, s.recordings["p-0001"].span.From-hour)
+	}
+	cautions, queries := printedPatients(s)
+	must.Equal(t, queries, []string{"y 11 1h"})
+	must.Contains(t, cautions, fmt.Sprintf("Cohort x gets no query of dr-a with --stat patients, because the result of query %x has counted its patients, "+
+		"and the policy does not allow the repeat.", l.State.ReleasedQueries(0)[0].ID[:8]))
+}
+
 func TestAnEarlierResultIsRepeatedOrNamed(t *testing.T) {
 	const noX, noXY = "Cohort x gets no query", "Cohort xy gets no query"
 	for name, tt := range map[string]struct {
@@ -92,13 +113,7 @@ func TestAnEarlierResultIsRepeatedOrNamed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l, s := studyOnLedger(t, fsmtest.Options{})
-			q := l.QueryRecord()
-			q.Cohort, q.PolicyLeaf = "x", l.State.Policy().Leaf
-			q.Statistic, q.Params, q.Purpose = string(tt.statistic), stat.Spec{Statistic: tt.statistic, Signal: stat.RR}.Params(), "research"
-			q.From = s.recordings["p-0001"].span.From - tt.hoursBefore*hour
-			q.To, q.MinCohort = q.From+2*hour, 10
-			l.State.SetSubject(fsmtest.Doctor, q)
-			l.Run(q)
+			queryX(l, tt.statistic, s.recordings["p-0001"].span.From-tt.hoursBefore*hour)
 			cautions, queries := printedPatients(s)
 			must.Equal(t, queries, tt.want)
 			must.Contains(t, cautions, tt.cautions...)
