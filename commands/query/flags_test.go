@@ -188,7 +188,7 @@ func TestAdvisedCommandParses(t *testing.T) {
 	at := func(hour int) time.Time { return time.Date(2026, 11, 18, hour, 10, 0, 0, time.UTC) }
 	ask, err := Form{Statistic: flag("stat"), Signal: flag("signal"), Cohort: flag("cohort"), From: flag("from"), To: flag("to")}.Ask(at(11))
 	must.OK(t, err)
-	must.Equal(t, ask, querier.Request{Spec: stat.Spec{Statistic: stat.Mean, Signal: stat.RR}, Cohort: "ward-a", From: at(2), To: at(9), HasEdges: true, Timeout: defaultTimeout})
+	must.Equal(t, ask, querier.Request{Spec: stat.Spec{Statistic: stat.Mean, Signal: stat.RR}, Cohort: "ward-a", From: at(2), To: at(9), Timeout: defaultTimeout})
 }
 
 // TestPatientsComeAsLists also checks that an empty value does not turn into a query about everybody.

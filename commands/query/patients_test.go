@@ -36,21 +36,3 @@ func TestADryRunPrintsWhatItWouldUseUp(t *testing.T) {
 	must.Contains(t, fmt.Sprint(planRows(Plan{UsesUp: "these 10 patients"}, cli.Table).Cells), "[uses up these 10 patients]")
 	must.Lacks(t, fmt.Sprint(planRows(Plan{}, cli.Table).Cells), "uses up")
 }
-
-func TestARequestSaysWhetherItsEdgesWereChosen(t *testing.T) {
-	now := time.Date(2026, 11, 20, 12, 10, 0, 0, time.UTC)
-	for typed, want := range map[[3]string]bool{ // --window, --from and --to
-		{"24h", "", ""}:                      false,
-		{"", "24h", ""}:                      false,
-		{"today", "", ""}:                    true,
-		{"yesterday", "", ""}:                true,
-		{"", "8:00", ""}:                     true,
-		{"", "8:00", "now"}:                  true,
-		{"", "8:00", "2026-11-20T14:00:00Z"}: true,
-	} {
-		f := flags{stat: "patients", signal: "rr", window: typed[0], from: typed[1], to: typed[2], timeout: defaultTimeout}
-		ask, err := f.parse(now)
-		must.OK(t, err)
-		must.Equal(t, ask.HasEdges, want)
-	}
-}

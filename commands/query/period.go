@@ -12,15 +12,12 @@ import (
 // typedPeriod returns the past part of the request's window. It is empty if the flags give only a
 // length, because the user then has no particular minute in mind.
 func (f *flags) typedPeriod(ask querier.Request, now time.Time) stat.Period {
-	if f.givesOnlyLength(now) {
+	start, err := parseTime(cmp.Or(f.window, f.from), now)
+	isLength := err == nil && start.length
+	if isLength && f.endsNow() {
 		return stat.Period{}
 	}
 	return stat.Period{From: ask.From, To: ask.To}.Before(now)
-}
-
-func (f *flags) givesOnlyLength(now time.Time) bool {
-	start, err := parseTime(cmp.Or(f.window, f.from), now)
-	return err == nil && start.length && f.endsNow()
 }
 
 // endsNow reports whether --to has its default.

@@ -85,9 +85,18 @@ func excludeEachOther(a, b *record.Query) bool { return fsm.CountsPatients(a) ||
 // usedUpError returns the refusal of rec beside an earlier result that excludes it. ended is the query
 // of rec if that was registered, and otherwise nil.
 func (q *Querier) usedUpError(rec *record.Query, earlier, ended *fsm.Query) error {
-	repeat := Request{Spec: stat.Spec{Statistic: stat.Patients, Signal: stat.RR}, Cohort: earlier.Record.Cohort, Purpose: earlier.Record.Purpose}
-	k := failure.UsedUp{Query: rec, Ended: ended, Earlier: earlier, Whose: q.earlierResult(earlier), MayRepeat: slices.ContainsFunc(q.rules(), repeat.allowedBy)}
+	k := failure.UsedUp{Query: rec, Ended: ended, Earlier: earlier, Whose: q.earlierResult(earlier), MayRepeat: q.mayRepeat(earlier)}
 	return failure.Wrap(k, failure.ErrNoResult)
+}
+
+// mayRepeat reports whether the policy allows the statistic patients for the cohort and window of an earlier query.
+func (q *Querier) mayRepeat(earlier *fsm.Query) bool {
+	r := earlier.Record
+	_, err := q.newDraft(Request{
+		Spec: stat.Spec{Statistic: stat.Patients, Signal: stat.RR}, Cohort: r.Cohort, Purpose: r.Purpose,
+		From: unixTime(r.From), To: unixTime(r.To), MinCohort: earlier.Minimum,
+	}, q.anyServer())
+	return err == nil
 }
 
 // resultAbout returns the oldest audited result that matches and has a present member of a cohort, or nil.
@@ -114,12 +123,12 @@ func (q *Querier) repeatedResult(rec *record.Query) *failure.UsedUp {
 	return q.resultAbout(rec.Cohort, func(r *record.Query) bool { return fsm.CountsPatients(r) && r.Window() == rec.Window() })
 }
 
-// usedUpExample returns the result that rules out an example, which is about the last day, or nil.
+// usedUpExample returns the result that rules out an example in every window, or nil.
 func (q *Querier) usedUpExample(a failure.Allowed) *failure.UsedUp {
 	if a.Statistic != config.PerPatient || a.Purpose != "research" {
 		return nil
 	}
-	return q.resultAbout(a.Cohort, func(r *record.Query) bool { return fsm.CountsPatients(r) || int64(r.To) > q.Now().Unix()-day })
+	return q.resultAbout(a.Cohort, fsm.CountsPatients)
 }
 
 // describeRecordedTime states the least and the most time of a result's patients, if its answers declare

@@ -26,9 +26,6 @@ func (q *Querier) checkDeliberate(rec *record.Query, ask Request, rule config.Ru
 	if ask.Cohort == "" && len(granted) > 1 {
 		return failure.New(failure.SeveralCohorts{Granted: granted})
 	}
-	if !ask.HasEdges {
-		return nil
-	}
 	var k failure.WindowWouldShrink
 	k.From, _ = q.roundBothWays(ask.From, rule.Grain)
 	_, k.To = q.roundBothWays(ask.To, rule.Grain)
@@ -36,10 +33,11 @@ func (q *Querier) checkDeliberate(rec *record.Query, ask Request, rule config.Ru
 	if ready := k.To.Add(EpochDelay); ready.After(q.Now()) {
 		k.Ready = ready
 	}
-	if k.IsOffGrain || !k.Ready.IsZero() {
-		return failure.New(k)
+	if !k.IsOffGrain && k.Ready.IsZero() {
+		return nil
 	}
-	return nil
+	k.UsedUp = q.resultAbout(rec.Cohort, fsm.CountsPatients)
+	return failure.New(k)
 }
 
 // roundBothWays returns the nearest times around t that lie on a rule's grain and on the stored one.

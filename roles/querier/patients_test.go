@@ -327,7 +327,7 @@ func TestAdviceCombinesNoExclusiveGrants(t *testing.T) {
 		want    string
 		mayHave bool
 	}{
-		"pooled beside patients":  {rule("dr-a", "patients", "purpose: research"), stat.Variance, "--stat patients --signal rr --window 24h --purpose research --cohort most --dry-run", false},
+		"pooled beside patients":  {rule("dr-a", "patients", "purpose: research"), stat.Variance, "--stat patients --cohort most --purpose research --from FROM --to TO --dry-run", false},
 		"patients beside pooled":  {rule("dr-a", "mean", "purpose: research"), stat.Patients, "to dr-a, which excludes --stat patients on cohort study; revoking it frees no time", false},
 		"beside another's grant":  {rule("dr-b", "mean", "purpose: clinical"), stat.Patients, "revoke the grant of pooled statistics to dr-b", false},
 		"beside an exempt doctor": {rule("dr-b", "mean", "purpose: clinical, patients: ["+patientIDs(11)+"]"), stat.Patients, "--stat patients --signal rr --purpose research", true},
@@ -426,24 +426,42 @@ func TestAnAuditedWindowOfPatientsIsNotShortened(t *testing.T) {
 		"query the enclosing window: --from 2026-11-18T08:00:00Z --to 2026-11-18T11:00:00Z":                                   {-5 * time.Minute, 0},
 	} {
 		ask := whole
-		ask.From, ask.To, ask.HasEdges = ask.From.Add(tt.from), ask.To.Add(tt.to), true
+		ask.From, ask.To = ask.From.Add(tt.from), ask.To.Add(tt.to)
 		_, err := r.run(t, ask)
 		checkError(t, err, cli.Usage, "could never be added")
-		must.Contains(t, nextOf(err), want)
+		must.Contains(t, nextOf(err), "has every recording", want)
 		_, err = r.dryRun(t, ask)
 		checkError(t, err, cli.Usage, want)
 
-		pooled := ask
-		pooled.Spec.Statistic = stat.Mean
-		ask.HasEdges = false
-		for _, rounded := range []Request{pooled, ask} {
-			_, err = r.dryRun(t, rounded)
-			must.OK(t, err)
-		}
+		ask.Spec.Statistic = stat.Mean
+		_, err = r.dryRun(t, ask)
+		must.OK(t, err)
 	}
+	lastDay := whole
+	lastDay.From, lastDay.To = r.Now().Add(-24*time.Hour), r.Now()
+	_, err := r.run(t, lastDay)
+	checkError(t, err, cli.Usage, "could never be added", "query the enclosing window")
 	must.Equal(t, len(r.Taken), 0)
-	whole.HasEdges = true
-	r.mustRun(t, whole)
+
+	first := r.mustRun(t, whole)
+	_, err = r.run(t, lastDay)
+	must.Contains(t, nextOf(err), "statnet report "+shortID(first.Query.ID))
+	must.Lacks(t, nextOf(err), "window")
+}
+
+func TestARepeatIsAdvisedOnlyIfThePolicyAllowsIt(t *testing.T) {
+	for limit, isAllowed := range map[string]bool{"max_repeats: 2": true, "max_repeats: 1": false, "grain: 2h": false} {
+		r := newResearch(t, fsmtest.Options{}, researchRule)
+		r.mustRun(t, r.request(stat.Patients, "study", 1)) // 10:00 to 11:00
+		r.Change(func(l *fsmtest.Ledger) {
+			rule := strings.NewReplacer("max_repeats: 300", limit, ", most, few", "").Replace(researchRule)
+			l.Must("operator/op-1", l.Policy(fmt.Sprintf("version: 1\ncohorts: [{id: study, patients: [%s]}]\npolicy: [%s]\n", patientIDs(12), rule)))
+			l.Cut(20)
+		})
+		other := r.request(stat.Patients, "study", 3)
+		other.To = other.To.Add(-time.Hour)
+		must.ContainsIf(t, r.refuses(t, other, "has counted some of these patients"), "repeat that query", isAllowed)
+	}
 }
 
 func TestAnAuditedQueryOfPatientsNamesOneOfSeveralCohorts(t *testing.T) {
@@ -475,7 +493,7 @@ func TestNoExampleIsAboutUsedUpPatients(t *testing.T) {
 		l.Cut(20)
 	})
 	r.q.Cluster = r.L.State.Cluster()
-	r.refuses(t, pooled, "--cohort study --dry-run")
+	r.refuses(t, pooled, "--cohort study --purpose research --from FROM")
 	r.refuses(t, ask, "P6: ", open)
 }
 

@@ -19,9 +19,9 @@ func suggest(a failure.Allowed) string {
 	command := fmt.Sprintf("an allowed query: statnet query --stat %s --signal %s --window 24h --purpose %s", a.Statistic, a.Signal, a.Purpose)
 	switch {
 	case a.UsedUp != nil:
-		return fmt.Sprintf("%s has used up patients of cohort %s, so %s%s", a.UsedUp.Whose, a.UsedUp.Earlier.Record.Cohort, adviseOpening(*a.UsedUp), otherPatients)
-	case a.Cohort != "" && a.Statistic == config.PerPatient: // the example's window must not use up the patients
-		return command + " --cohort " + a.Cohort + " --dry-run"
+		return adviseOnUsedUp(*a.UsedUp)
+	case a.Cohort != "" && a.Statistic == config.PerPatient: // an arbitrary window would use up the patients
+		return fmt.Sprintf("an allowed query, in %s: statnet query --stat %s --cohort %s --purpose %s --from FROM --to TO --dry-run", wholeWindow, a.Statistic, a.Cohort, a.Purpose)
 	case a.Cohort != "":
 		return command + " --cohort " + a.Cohort
 	case a.Patient != "":

@@ -16,6 +16,7 @@ import (
 const (
 	nothingUsedUp = "; nothing was used up"
 	otherPatients = "query a cohort of other patients"
+	wholeWindow   = "a window that has ended and has every recording, such as the one that statnet up prints for a study"
 )
 
 // aboutPatients words the refusals that concern the statistic patients. It returns the zero value for other kinds.
@@ -65,19 +66,33 @@ func aboutPatients(kind failure.Kind, _ error) wording {
 func timeOf(unix uint64) time.Time { return time.Unix(int64(unix), 0).UTC() } // package record bounds the value
 
 func windowWouldShrink(k failure.WindowWouldShrink) wording {
-	w, next := usage("window: its end cannot be queried yet"), "repeat the query"
+	w := usage("window: its end cannot be queried yet")
 	if k.IsOffGrain {
-		w, next = usage("window: would be rounded inwards"), "query the enclosing window"
+		w = usage("window: would be rounded inwards")
+	}
+	w.terminal.Next = adviseWholeWindow(k)
+	return w.because("a shortened window would use up the patients, and their recordings outside it could never be added; " + notSent)
+}
+
+func adviseWholeWindow(k failure.WindowWouldShrink) string {
+	if k.UsedUp != nil {
+		return adviseOnUsedUp(*k.UsedUp)
+	}
+	next := "query " + wholeWindow + "; if this one has them all, "
+	if k.IsOffGrain {
+		next += "query the enclosing window"
+	} else {
+		next += "repeat the query"
 	}
 	if !k.Ready.IsZero() {
 		next += " at " + k.Ready.Local().Format(spanLayout) + " or later"
 	}
-	next += ": --from " + k.From.Format(time.RFC3339) + " --to " + k.To.Format(time.RFC3339)
-	if !k.Ready.IsZero() {
-		next += "; or give an earlier --to, if no recording reaches beyond it"
-	}
-	w.terminal.Next = next
-	return w.because("a shortened window would use up the patients, and their recordings outside it could never be added; " + notSent)
+	return next + ": --from " + k.From.Format(time.RFC3339) + " --to " + k.To.Format(time.RFC3339)
+}
+
+// adviseOnUsedUp replaces advice that an earlier result rules out.
+func adviseOnUsedUp(k failure.UsedUp) string {
+	return fmt.Sprintf("%s has used up patients of cohort %s, so %s%s", k.Whose, k.Earlier.Record.Cohort, adviseOpening(k), otherPatients)
 }
 
 func usedUp(k failure.UsedUp) wording {

@@ -27,12 +27,13 @@ type SeveralCohorts struct {
 	Granted []string
 }
 
-// WindowWouldShrink is an audited query of the statistic patients that would lose time at a chosen edge.
+// WindowWouldShrink is an audited query of the statistic patients that would lose time at an edge of its window.
 type WindowWouldShrink struct {
 	invalid
 	From, To   time.Time // the enclosing window
 	IsOffGrain bool
 	Ready      time.Time // from when the enclosing window can be queried; zero if it can already
+	UsedUp     *UsedUp   // see [Allowed]; nil unless an earlier result rules out the enclosing window too
 }
 
 // TooFewCounted is a query of the statistic patients that would count fewer patients than it requires.
