@@ -66,6 +66,25 @@ func (r Remedies) forVerifier(file string) string {
 	return repair + "; before that: " + service.Stop() + "; afterwards: " + service.Start()
 }
 
+// ForRepairWhileRunning returns the remedy for a repair that finds its verifier running.
+func (r Remedies) ForRepairWhileRunning() string {
+	service := nodeconfig.ServiceOf(r.Node)
+	next := service.Stop() + ", then run this command again"
+	if service.IsChildOfUp() { // a repair that fails leaves a mark, by which the next start checks every leaf
+		next += "; if it finds damage, the verifier stays stopped when up starts, and a last run repairs it from the others"
+	}
+	return next
+}
+
+// ForRepairWithoutPeers returns the remedy for a repair that the other verifiers do not answer.
+func (r Remedies) ForRepairWithoutPeers() string {
+	const again = "run it again when they are up"
+	if service := nodeconfig.ServiceOf(r.Node); service.IsChildOfUp() {
+		return again + "; statnet status shows that, and this command starts them: " + service.Start()
+	}
+	return "statnet status, and " + again
+}
+
 // ForLostVerifier returns the remedy for a verifier that has diverged, or no longer knows what it has voted and signed.
 func (r Remedies) ForLostVerifier() string {
 	const meanwhile = "the other verifiers carry on meanwhile, unless too few are left. "

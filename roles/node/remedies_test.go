@@ -61,9 +61,13 @@ func TestARepairUnderUpLeavesTheOtherVerifiersRunning(t *testing.T) {
 	file := filepath.Join(c.Node.DataDir, "ledger.db")
 	inOrder(t, c.ForDamage(file), "statnet verifier repair", "keep this command running", "statnet up --dir "+cli.QuotePath(c.dir))
 	must.Lacks(t, c.ForDamage(file), "stop")
+	inOrder(t, c.ForRepairWhileRunning(), "stop statnet up", "stays stopped when up starts")
+	must.Contains(t, c.ForRepairWithoutPeers(), "statnet up --dir "+cli.QuotePath(c.dir))
 
 	c.Node.Dir = t.TempDir() // outside any ward
 	inOrder(t, c.ForDamage(file), "statnet verifier repair", "before that: stop statnet verifier", "afterwards: statnet verifier --config")
+	must.Equal(t, c.ForRepairWhileRunning(), "stop statnet verifier, then run this command again")
+	must.Lacks(t, c.ForRepairWithoutPeers(), "statnet up")
 }
 
 func TestALostVerifierOfAWardReturnsByARestore(t *testing.T) {

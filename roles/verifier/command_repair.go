@@ -13,7 +13,6 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/roles/node"
-	"statnet/roles/node/nodeconfig"
 )
 
 // repairTimeout bounds a repair. A year of one ward's ledger takes a few minutes.
@@ -69,12 +68,13 @@ func explainRepair(n *node.Node, err error) error {
 			Next: "call the other operators, if there are any; " + n.Remedies().ForLostVerifier()}
 	case errors.Is(err, consensus.ErrNoPeer):
 		return &cli.Error{Code: cli.Unavailable, What: what + ": the other verifiers did not supply the missing data", Cause: err.Error(), Err: err,
-			Next: "statnet status, and run it again when they are up"}
+			Next: n.Remedies().ForRepairWithoutPeers()}
 	case errors.Is(err, consensus.ErrUnused):
 		return &cli.Error{Code: cli.Usage, What: what + ": no verifier has run there", Cause: err.Error(), Err: err,
 			Next: n.Remedies().ForMissingData()}
 	case errors.Is(err, disk.ErrLocked):
-		return &cli.Error{Code: cli.Usage, What: what + ": a verifier cannot be repaired while it is running", Cause: err.Error(), Err: err, Next: nodeconfig.ServiceOf(n.Config).Stop() + ", then run this command again"}
+		return &cli.Error{Code: cli.Usage, What: what + ": a verifier cannot be repaired while it is running", Cause: err.Error(), Err: err,
+			Next: n.Remedies().ForRepairWhileRunning()}
 	}
 	return n.Explain(err)
 }
