@@ -123,12 +123,19 @@ func (q *Querier) repeatedResult(rec *record.Query) *failure.UsedUp {
 	return q.resultAbout(rec.Cohort, func(r *record.Query) bool { return fsm.CountsPatients(r) && r.Window() == rec.Window() })
 }
 
-// usedUpExample returns the result that rules out an example in every window, or nil.
+// usedUpExample returns the result that rules out an example about the last day, or nil.
 func (q *Querier) usedUpExample(a failure.Allowed) *failure.UsedUp {
 	if a.Statistic != config.PerPatient || a.Purpose != "research" {
 		return nil
 	}
-	return q.resultAbout(a.Cohort, fsm.CountsPatients)
+	return q.resultInTheWay(a.Cohort, q.Now().Add(-day*time.Second), q.Now())
+}
+
+// resultInTheWay returns the oldest audited result that has counted a member of a cohort, or pooled a part of her
+// time between from and to. It returns nil if there is none.
+func (q *Querier) resultInTheWay(cohort string, from, to time.Time) *failure.UsedUp {
+	window := record.Span{From: uint64(from.Unix()), To: uint64(to.Unix())}
+	return q.resultAbout(cohort, func(r *record.Query) bool { return fsm.CountsPatients(r) || !r.Window().Intersect(window).Empty() })
 }
 
 // describeRecordedTime states the least and the most time of a result's patients, if its answers declare

@@ -449,6 +449,19 @@ func TestAnAuditedWindowOfPatientsIsNotShortened(t *testing.T) {
 	must.Lacks(t, nextOf(err), "window")
 }
 
+func TestNoWindowIsAdvisedThatAPooledResultRulesOut(t *testing.T) {
+	r := newResearch(t, fsmtest.Options{}, researchRule)
+	open := "statnet report " + shortID(r.mustRun(t, r.request(stat.Mean, "study", 1)).Query.ID) // 10:00 to 11:00
+	must.Contains(t, r.refuses(t, r.request(stat.Variance, "study", 1)), open)
+	for hours, isInTheWay := range map[time.Duration]bool{0: true, 1: false} {
+		ask := r.request(stat.Patients, "study", 2)
+		ask.To = ask.To.Add(-hours*time.Hour - time.Minute)
+		_, err := r.run(t, ask)
+		must.ContainsIf(t, nextOf(err), open, isInTheWay)
+		must.ContainsIf(t, nextOf(err), "enclosing window", !isInTheWay)
+	}
+}
+
 func TestARepeatIsAdvisedOnlyIfThePolicyAllowsIt(t *testing.T) {
 	for limit, isAllowed := range map[string]bool{"max_repeats: 2": true, "max_repeats: 1": false, "grain: 2h": false} {
 		r := newResearch(t, fsmtest.Options{}, researchRule)
