@@ -56,10 +56,10 @@ func parseAgo(text string, now time.Time) (time.Time, error) {
 	if _, err := time.Parse("15.04", text); err == nil {
 		return now, timeErrorf("has no unit; try %s", strings.Replace(text, ".", ":", 1))
 	}
-	if _, err := strconv.ParseFloat(text, 64); err == nil {
+	if isNumber(text) {
 		return now, timeError("has no unit; try 24h")
 	}
-	if number, ok := strings.CutSuffix(text, "M"); ok {
+	if number, ok := strings.CutSuffix(text, "M"); ok && isNumber(strings.TrimSpace(number)) {
 		return now, timeErrorf("is minutes or months; try %s min or %[1]s months", strings.TrimSpace(number))
 	}
 	if m := months.FindStringSubmatch(text); m != nil {
@@ -108,4 +108,9 @@ func (f Form) Ask(now time.Time) (querier.Request, error) {
 		typed.patients = []string{f.Patient}
 	}
 	return typed.parse(now)
+}
+
+func isNumber(text string) bool {
+	_, err := strconv.ParseFloat(text, 64)
+	return err == nil
 }

@@ -105,6 +105,7 @@ func TestUnclearTimes(t *testing.T) {
 		"7.30":             "has no unit; try 7:30",
 		"last night":       "has no hours of its own; try from yesterday 20:00 to 8:00",
 		"Sunday midnight":  "is where that day begins or where it ends; try 25 Oct 2026 0:00 or 26 Oct 2026 0:00",
+		"FROM":             string(errNoTime),
 		"13 pm":            string(errNoTime),
 		"-1h":              "must be positive, e.g. 24h",
 		"0 months":         "must be positive, e.g. 24h",
