@@ -71,7 +71,7 @@ func (r Remedies) ForRepairWhileRunning() string {
 	service := nodeconfig.ServiceOf(r.Node)
 	next := service.Stop() + ", then run this command again"
 	if service.IsChildOfUp() { // a repair that fails leaves a mark, by which the next start checks every leaf
-		next += "; if it finds damage, the verifier stays stopped when up starts, and a last run repairs it from the others"
+		next += "; if it finds damage, up can no longer start this verifier, and a last run repairs it from the others"
 	}
 	return next
 }
@@ -79,7 +79,8 @@ func (r Remedies) ForRepairWhileRunning() string {
 // ForRepairWithoutPeers returns the remedy for a repair that the other verifiers do not answer.
 func (r Remedies) ForRepairWithoutPeers() string {
 	const again = "run it again when they are up"
-	if service := nodeconfig.ServiceOf(r.Node); service.IsChildOfUp() {
+	service := nodeconfig.ServiceOf(r.Node)
+	if service.IsChildOfUp() && !nodeconfig.IsFounded(nodeconfig.WardOf(service.Dir)) {
 		return again + "; statnet status shows that, and this command starts them: " + service.Start()
 	}
 	return "statnet status, and " + again
