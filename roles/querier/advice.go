@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/roles/querier/failure"
 	"statnet/stat"
@@ -76,7 +75,7 @@ func (q *Querier) refusedDraftError(ask Request, rec *record.Query, refusal erro
 	}
 	allowed := q.allowedQuery()
 	if allowed.UsedUp != nil { // the result about the requested cohort says most
-		allowed.UsedUp = cmp.Or(q.resultAbout(ask.Cohort, fsm.CountsPatients), allowed.UsedUp)
+		allowed.UsedUp = cmp.Or(q.resultInTheWay(ask.Cohort, ask.From, ask.To), allowed.UsedUp)
 	}
 	return failure.Wrap(failure.PolicyRefusal{Refusal: factsOf(planning, r), Allowed: allowed, Grant: new(q.neededGrant(ask))}, refusal)
 }

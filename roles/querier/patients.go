@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -131,11 +132,12 @@ func (q *Querier) usedUpExample(a failure.Allowed) *failure.UsedUp {
 	return q.resultInTheWay(a.Cohort, q.Now().Add(-day*time.Second), q.Now())
 }
 
-// resultInTheWay returns the oldest audited result that has counted a member of a cohort, or pooled a part of her
-// time between from and to. It returns nil if there is none.
+// resultInTheWay returns the oldest audited result that has counted a member of a cohort or, failing that, has
+// pooled a part of her time between from and to. It returns nil if there is none.
 func (q *Querier) resultInTheWay(cohort string, from, to time.Time) *failure.UsedUp {
 	window := record.Span{From: uint64(from.Unix()), To: uint64(to.Unix())}
-	return q.resultAbout(cohort, func(r *record.Query) bool { return fsm.CountsPatients(r) || !r.Window().Intersect(window).Empty() })
+	overlaps := func(r *record.Query) bool { return !r.Window().Intersect(window).Empty() }
+	return cmp.Or(q.resultAbout(cohort, fsm.CountsPatients), q.resultAbout(cohort, overlaps))
 }
 
 // describeRecordedTime states the least and the most time of a result's patients, if its answers declare

@@ -457,7 +457,7 @@ func TestNoWindowIsAdvisedThatAPooledResultRulesOut(t *testing.T) {
 		ask := r.request(stat.Patients, "study", 2)
 		ask.To = ask.To.Add(-hours*time.Hour - time.Minute)
 		_, err := r.run(t, ask)
-		must.ContainsIf(t, nextOf(err), open, isInTheWay)
+		must.ContainsIf(t, nextOf(err), open+"; or query a window outside Wed 18 Nov 2026, 10:00 to 11:00 UTC", isInTheWay)
 		must.ContainsIf(t, nextOf(err), "enclosing window", !isInTheWay)
 	}
 }

@@ -92,7 +92,15 @@ func adviseWholeWindow(k failure.WindowWouldShrink) string {
 
 // adviseOnUsedUp replaces advice that an earlier result rules out.
 func adviseOnUsedUp(k failure.UsedUp) string {
-	return fmt.Sprintf("%s has used up patients of cohort %s, so %s%s", k.Whose, k.Earlier.Record.Cohort, adviseOpening(k), otherPatients)
+	earlier := k.Earlier.Record
+	if !fsm.CountsPatients(earlier) {
+		return fmt.Sprintf("%s has used up time of cohort %s for the statistic patients, so %s%s", k.Whose, earlier.Cohort, adviseOpening(k), adviseOtherTime(earlier))
+	}
+	return fmt.Sprintf("%s has used up patients of cohort %s, so %s%s", k.Whose, earlier.Cohort, adviseOpening(k), otherPatients)
+}
+
+func adviseOtherTime(earlier *record.Query) string {
+	return "query a window outside " + report.FormatWindow(timeOf(earlier.From), timeOf(earlier.To)) + ", or other patients"
 }
 
 func usedUp(k failure.UsedUp) wording {
@@ -100,8 +108,7 @@ func usedUp(k failure.UsedUp) wording {
 	if k.Ended != nil {
 		operation = describeEnd(k.Ended)
 	}
-	window := report.FormatWindow(timeOf(earlier.From), timeOf(earlier.To))
-	next := "query a window outside " + window + ", or other patients"
+	next := adviseOtherTime(earlier)
 	reason, typed := "", next
 	switch {
 	case !fsm.CountsPatients(k.Query):
