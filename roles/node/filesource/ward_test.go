@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -155,6 +156,32 @@ func TestEveryUnusableRecordingIsNamedAtOnce(t *testing.T) {
 	must.Contains(t, got, "p-3: it runs from 2015-03-01T08:00:00Z to 2015-03-01T08:30:00Z")
 	must.Contains(t, got, "write start: 2026-11-20T11:15:00Z, or keep its dates with --proofs=false")
 	must.Contains(t, got, "3 recordings cannot be used")
+}
+
+func TestEachOfManyFilesStaysWithItsPatient(t *testing.T) {
+	const files = 12
+	var sources []string
+	for i := range files {
+		sources = append(sources, fmt.Sprintf("kind: rr, file: %d.txt", i))
+	}
+	s := newStudy(t, sources...)
+	minutes := func(i int) int { return 10 * (files - i) } // an earlier file takes longer to read
+	for i := range files {
+		testkit.Write(t, filepath.Join(s.dir, fmt.Sprint(i, ".txt")), "RR (ms)\n"+strings.Repeat("780\n800\n820\n", 25*minutes(i)))
+	}
+	contents, err := s.PrepareLocal()
+	must.OK(t, err)
+	for i := range files {
+		length := contents[fmt.Sprint("p-", i+1)].Length
+		must.Equal(t, length.Round(time.Minute), time.Duration(minutes(i))*time.Minute)
+	}
+
+	s = newStudy(t, sources...) // its folder has none of the files
+	named := regexp.MustCompile(`recording of p-(\d+): `).FindAllStringSubmatch(refusal(t, s.prepare()), -1)
+	must.Equal(t, len(named), files)
+	for i, match := range named {
+		must.Equal(t, match[1], fmt.Sprint(i+1))
+	}
 }
 
 func TestBothRemediesForAnOldRecordingWork(t *testing.T) {
