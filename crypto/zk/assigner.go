@@ -38,30 +38,28 @@ func isNegative(v frontend.Variable) bool {
 	return e.LexicographicallyLargest()
 }
 
-// reduceWith applies op to all operands, from the left.
-func reduceWith(op func(z, x, y *fr.Element) *fr.Element, x, y frontend.Variable, more []frontend.Variable) frontend.Variable {
-	result, next := elementOf(x), elementOf(y)
-	op(&result, &result, &next)
+// reduceWith applies op to all operands, from the left. Pointers as op's arguments would move every operand to the heap.
+func reduceWith(op func(x, y fr.Element) fr.Element, x, y frontend.Variable, more []frontend.Variable) frontend.Variable {
+	result := op(elementOf(x), elementOf(y))
 	for _, v := range more {
-		next = elementOf(v)
-		op(&result, &result, &next)
+		result = op(result, elementOf(v))
 	}
 	return result
 }
 
 // Add implements [arithmetic].
 func (assigner) Add(x, y frontend.Variable, more ...frontend.Variable) frontend.Variable {
-	return reduceWith((*fr.Element).Add, x, y, more)
+	return reduceWith(func(x, y fr.Element) fr.Element { return *x.Add(&x, &y) }, x, y, more)
 }
 
 // Sub implements [arithmetic].
 func (assigner) Sub(x, y frontend.Variable, more ...frontend.Variable) frontend.Variable {
-	return reduceWith((*fr.Element).Sub, x, y, more)
+	return reduceWith(func(x, y fr.Element) fr.Element { return *x.Sub(&x, &y) }, x, y, more)
 }
 
 // Mul implements [arithmetic].
 func (assigner) Mul(x, y frontend.Variable, more ...frontend.Variable) frontend.Variable {
-	return reduceWith((*fr.Element).Mul, x, y, more)
+	return reduceWith(func(x, y fr.Element) fr.Element { return *x.Mul(&x, &y) }, x, y, more)
 }
 
 // IsZero implements [arithmetic].

@@ -30,6 +30,19 @@ type run struct{ sum, start, size int32 }
 
 func newAdder(degree int) *adder { return &adder{batchAdder: newBatchAdder(degree)} }
 
+// idleAdders holds adders by their degree. Their buffers would otherwise be a fifth of a proof's garbage.
+var idleAdders [3]sync.Pool
+
+// borrowAdder returns an adder that has collected no terms, and the function that gives it back.
+func borrowAdder(degree int) (a *adder, release func()) {
+	a, ok := idleAdders[degree].Get().(*adder)
+	if !ok {
+		a = newAdder(degree)
+	}
+	a.addends = a.addends[:0]
+	return a, func() { idleAdders[degree].Put(a) }
+}
+
 // collect assigns a term to a sum for the next call of sumCollected.
 func (a *adder) collect(sum int, t term) { a.addends = append(a.addends, addend{int32(sum), t}) }
 
@@ -142,7 +155,8 @@ func inParallel(degree, n, size int, task func(a *adder, from, to int)) {
 	var wg sync.WaitGroup
 	for range min(runtime.GOMAXPROCS(0), (n+size-1)/size) {
 		wg.Go(func() {
-			a := newAdder(degree)
+			a, release := borrowAdder(degree)
+			defer release()
 			for {
 				from := int(taken.Add(int64(size))) - size
 				if from >= n {

@@ -63,8 +63,10 @@ func (b *Basis[P]) mergeEqualScalars(scalars []fr.Element) (list, []scalar) {
 	// An open-addressing table is several times faster than a map here. The Montgomery form serves as the hash.
 	type slot struct{ position, first int32 } // position 0 marks a free slot, so the others count from 1
 	table := make([]slot, 1<<bits.Len(uint(len(merged)*3/2)))
-	a, distinct := newAdder(b.points.degree), make([]scalar, 0, len(merged))
-	a.addends = make([]addend, 0, len(merged))
+	distinct := make([]scalar, 0, len(merged))
+	a, release := borrowAdder(b.points.degree)
+	defer release()
+	a.addends = slices.Grow(a.addends, len(merged))
 	for i := range merged {
 		if merged[i].IsZero() {
 			continue
