@@ -1,6 +1,7 @@
 package msm
 
 import (
+	"iter"
 	"runtime"
 	"slices"
 	"sync"
@@ -30,7 +31,8 @@ type run struct{ sum, start, size int32 }
 
 func newAdder(degree int) *adder { return &adder{batchAdder: newBatchAdder(degree)} }
 
-// idleAdders holds adders by their degree. Their buffers would otherwise be a fifth of a proof's garbage.
+// idleAdders holds the adders of [Basis.MultiExp] by their degree. Their buffers would otherwise be a fifth of a proof's garbage.
+// An adder keeps the digits of its last scalars, so the operations on a trusted setup's secrets borrow none.
 var idleAdders [3]sync.Pool
 
 // borrowAdder returns an adder that has collected no terms, and the function that gives it back.
@@ -149,22 +151,30 @@ func (a *adder) longestFirst(runs []run, longest int32) []run {
 	return sorted
 }
 
-// inParallel divides [0, n) into ranges of the given size and calls task for each, with one adder per processor.
+// inParallel divides [0, n) into ranges of the given size and calls task for each, with one new adder per processor.
 func inParallel(degree, n, size int, task func(a *adder, from, to int)) {
+	shareRanges(n, size, func(ranges iter.Seq2[int, int]) {
+		a := newAdder(degree)
+		for from, to := range ranges {
+			task(a, from, to)
+		}
+	})
+}
+
+// shareRanges divides [0, n) into ranges of the given size, and runs one worker per processor. Each range goes to one worker.
+func shareRanges(n, size int, worker func(ranges iter.Seq2[int, int])) {
 	var taken atomic.Int64
+	ranges := func(yield func(from, to int) bool) {
+		for {
+			from := int(taken.Add(int64(size))) - size
+			if from >= n || !yield(from, min(from+size, n)) {
+				return
+			}
+		}
+	}
 	var wg sync.WaitGroup
 	for range min(runtime.GOMAXPROCS(0), (n+size-1)/size) {
-		wg.Go(func() {
-			a, release := borrowAdder(degree)
-			defer release()
-			for {
-				from := int(taken.Add(int64(size))) - size
-				if from >= n {
-					return
-				}
-				task(a, from, min(from+size, n))
-			}
-		})
+		wg.Go(func() { worker(ranges) })
 	}
 	wg.Wait()
 }

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"math/big"
 	"math/rand/v2"
+	"runtime"
 	"slices"
+	"sync"
 	"testing"
 
 	"github.com/consensys/gnark-crypto/ecc"
@@ -119,6 +121,19 @@ func TestMultiplesMatchTheLibrary(t *testing.T) {
 			if !slices.Equal(Multiples(g2, s), bn254.BatchScalarMultiplicationG2(&g2, s)) {
 				t.Errorf("G2, %d %s scalars: multiples differ", n, scalars.name)
 			}
+		}
+	}
+}
+
+func TestTheSecretsOfASetupReachNoIdleAdder(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // Get misses an adder that another processor holds
+	idleAdders = [len(idleAdders)]sync.Pool{}
+	secrets := fr.Vector{randomScalar(rand.New(rand.NewPCG(7, 8)))}
+	Scale(Multiples(g1, secrets), secrets)
+	Scale(Multiples(g2, secrets), secrets)
+	for degree := range idleAdders {
+		if idleAdders[degree].Get() != nil {
+			t.Errorf("an adder of degree %d is idle, with the digits of a secret", degree)
 		}
 	}
 }

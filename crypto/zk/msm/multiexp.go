@@ -1,6 +1,7 @@
 package msm
 
 import (
+	"iter"
 	"math/bits"
 	"slices"
 
@@ -46,9 +47,13 @@ func (b *Basis[P]) MultiExp(scalars []fr.Element) P {
 	// A task has enough digits to keep all lanes busy, and few enough for the cache.
 	perTask := max(1, min(32*maxLanes/(len(digits)+1), windows/4))
 	byBit := newList(points.degree, windows*c)
-	inParallel(points.degree, windows, perTask, func(a *adder, from, to int) {
-		buckets := a.fillBuckets(points, digits, c, from, to)
-		copy(byBit.from(from*c), a.sumByBit(buckets, c, to-from).elements)
+	shareRanges(windows, perTask, func(ranges iter.Seq2[int, int]) {
+		a, release := borrowAdder(points.degree)
+		defer release()
+		for from, to := range ranges {
+			buckets := a.fillBuckets(points, digits, c, from, to)
+			copy(byBit.from(from*c), a.sumByBit(buckets, c, to-from).elements)
+		}
 	})
 	return horner[P](byBit)
 }
