@@ -26,11 +26,14 @@ func (c NewCluster) read(p *config.Patch) reading {
 	return reading{recording{content, p}, err}
 }
 
-// readInParallel returns the readings in the order of the patches. It reads one file on each processor,
+// maxReaders bounds the memory of readInParallel, because some formats are read whole.
+const maxReaders = 4
+
+// readInParallel returns the readings in the order of the patches. It reads several files at a time,
 // because the detection of a day's heartbeats takes seconds.
 func (c NewCluster) readInParallel(patches []*config.Patch) []reading {
 	readings := make([]reading, len(patches))
-	busy := make(chan struct{}, runtime.GOMAXPROCS(0))
+	busy := make(chan struct{}, min(runtime.GOMAXPROCS(0), maxReaders))
 	var wg sync.WaitGroup
 	for i, p := range patches {
 		busy <- struct{}{}
