@@ -69,18 +69,22 @@ func (r Remedies) forVerifier(file string) string {
 // ForRepairWhileRunning returns the remedy for a repair that finds its verifier running.
 func (r Remedies) ForRepairWhileRunning() string {
 	service := nodeconfig.ServiceOf(r.Node)
-	next := service.Stop() + ", then run this command again"
-	if service.IsChildOfUp() { // a repair that fails leaves a mark, by which the next start checks every leaf
-		next += "; if it finds damage, up can no longer start this verifier, and a last run repairs it from the others"
+	next := service.Stop() + ", then run this command again; afterwards: " + service.Start()
+	if runsBesideItsPeers(service) { // a repair that fails leaves a mark, by which the next start checks every leaf
+		next += "; if the ledger is damaged, up cannot start this verifier, and a last run repairs it from the others"
 	}
 	return next
+}
+
+// runsBesideItsPeers reports whether one `statnet up` in the foreground starts and stops a verifier and its peers.
+func runsBesideItsPeers(s nodeconfig.Service) bool {
+	return s.IsChildOfUp() && !nodeconfig.IsFounded(nodeconfig.WardOf(s.Dir))
 }
 
 // ForRepairWithoutPeers returns the remedy for a repair that the other verifiers do not answer.
 func (r Remedies) ForRepairWithoutPeers() string {
 	const again = "run it again when they are up"
-	service := nodeconfig.ServiceOf(r.Node)
-	if service.IsChildOfUp() && !nodeconfig.IsFounded(nodeconfig.WardOf(service.Dir)) {
+	if service := nodeconfig.ServiceOf(r.Node); runsBesideItsPeers(service) {
 		return again + "; statnet status shows that, and this command starts them: " + service.Start()
 	}
 	return "statnet status, and " + again

@@ -61,17 +61,19 @@ func TestARepairUnderUpLeavesTheOtherVerifiersRunning(t *testing.T) {
 	file := filepath.Join(c.Node.DataDir, "ledger.db")
 	inOrder(t, c.ForDamage(file), "statnet verifier repair", "keep this command running", "statnet up --dir "+cli.QuotePath(c.dir))
 	must.Lacks(t, c.ForDamage(file), "stop")
-	inOrder(t, c.ForRepairWhileRunning(), "stop statnet up", "up can no longer start this verifier")
 
 	description := filepath.Join(c.dir, nodeconfig.ClusterDir, "ward.yaml")
 	testkit.Edit(t, description, func(text []byte) []byte { return append(text, "host: 127.0.0.1\n"...) })
+	inOrder(t, c.ForRepairWhileRunning(), "stop statnet up", "afterwards: statnet up", "if the ledger is damaged, up cannot start this verifier")
 	must.Contains(t, c.ForRepairWithoutPeers(), "statnet up --dir "+cli.QuotePath(c.dir))
 	testkit.Write(t, description, testkit.Read(t, "../../deploy/study.yaml"))
 	must.Lacks(t, c.ForRepairWithoutPeers(), "statnet up") // a founded cluster's verifiers run on other machines
+	inOrder(t, c.ForRepairWhileRunning(), "stop statnet up", "afterwards: statnet up")
+	must.Lacks(t, c.ForRepairWhileRunning(), "a last run")
 
 	c.Node.Dir = t.TempDir() // outside any ward
 	inOrder(t, c.ForDamage(file), "statnet verifier repair", "before that: stop statnet verifier", "afterwards: statnet verifier --config")
-	must.Equal(t, c.ForRepairWhileRunning(), "stop statnet verifier, then run this command again")
+	inOrder(t, c.ForRepairWhileRunning(), "stop statnet verifier, then run this command again", "afterwards: statnet verifier --config")
 	must.Lacks(t, c.ForRepairWithoutPeers(), "statnet up")
 }
 
