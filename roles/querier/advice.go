@@ -4,23 +4,27 @@ import (
 	"cmp"
 	"slices"
 
+	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/roles/querier/failure"
 	"statnet/stat"
 )
 
 // allowedQuery returns an example from the first rule that names a cohort or a patient. It skips the cohorts
-// that are used up for the statistic patients.
+// that are used up for the statistic patients, and returns the first of them if it finds nothing else.
 func (q *Querier) allowedQuery() failure.Allowed {
-	none := failure.Allowed{Querier: q.ID}
+	fallback := failure.Allowed{Querier: q.ID}
 	for _, r := range q.rules() {
 		if len(r.Statistics) == 0 || len(r.Signals) == 0 {
 			continue
 		}
 		example := failure.Allowed{Querier: q.ID, Statistic: r.Statistics[0], Signal: r.Signals[0], Purpose: r.Purpose}
 		for _, example.Cohort = range r.Cohorts {
-			if none.UsedUp = q.usedUpExample(example); none.UsedUp == nil {
+			if example.UsedUp = q.usedUpExample(example); example.UsedUp == nil {
 				return example
+			}
+			if fallback.UsedUp == nil {
+				fallback = example
 			}
 		}
 		if named := patientsOf(r); len(named) > 0 && example.Cohort == "" {
@@ -28,7 +32,7 @@ func (q *Querier) allowedQuery() failure.Allowed {
 			return example
 		}
 	}
-	return none
+	return fallback
 }
 
 // neededGrant returns the right that would allow a query.
@@ -75,7 +79,7 @@ func (q *Querier) refusedDraftError(ask Request, rec *record.Query, refusal erro
 	}
 	allowed := q.allowedQuery()
 	if allowed.UsedUp != nil { // the result about the requested cohort says most
-		allowed.UsedUp = cmp.Or(q.resultInTheWay(ask.Cohort, ask.From, ask.To), allowed.UsedUp)
+		allowed.UsedUp = cmp.Or(q.resultAbout(ask.Cohort, fsm.CountsPatients), allowed.UsedUp)
 	}
 	return failure.Wrap(failure.PolicyRefusal{Refusal: factsOf(planning, r), Allowed: allowed, Grant: new(q.neededGrant(ask))}, refusal)
 }

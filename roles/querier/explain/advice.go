@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/roles/querier/failure"
 	"statnet/roles/querier/report"
@@ -17,11 +18,14 @@ const askOfficer = "ask a data protection officer: only a signed policy document
 // the querier a cohort.
 func suggest(a failure.Allowed) string {
 	command := fmt.Sprintf("an allowed query: statnet query --stat %s --signal %s --window 24h --purpose %s", a.Statistic, a.Signal, a.Purpose)
+	dryRun := fmt.Sprintf("statnet query --stat %s --cohort %s --purpose %s --from FROM --to TO --dry-run", a.Statistic, a.Cohort, a.Purpose)
 	switch {
-	case a.UsedUp != nil:
+	case a.UsedUp != nil && fsm.CountsPatients(a.UsedUp.Earlier.Record):
 		return adviseOnUsedUp(*a.UsedUp)
+	case a.UsedUp != nil: // the policy has refused the request, so another window alone does not help
+		return adviseOnUsedUp(*a.UsedUp) + ", with an allowed query: " + dryRun
 	case a.Cohort != "" && a.Statistic == config.PerPatient: // an arbitrary window would use up the patients
-		return fmt.Sprintf("an allowed query, in %s: statnet query --stat %s --cohort %s --purpose %s --from FROM --to TO --dry-run", wholeWindow, a.Statistic, a.Cohort, a.Purpose)
+		return "an allowed query, in " + wholeWindow + ": " + dryRun
 	case a.Cohort != "":
 		return command + " --cohort " + a.Cohort
 	case a.Patient != "":

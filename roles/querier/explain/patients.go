@@ -94,7 +94,8 @@ func adviseWholeWindow(k failure.WindowWouldShrink) string {
 func adviseOnUsedUp(k failure.UsedUp) string {
 	earlier := k.Earlier.Record
 	if !fsm.CountsPatients(earlier) {
-		return fmt.Sprintf("%s has used up time of cohort %s for the statistic patients, so %s%s", k.Whose, earlier.Cohort, adviseOpening(k), adviseOtherTime(earlier))
+		return fmt.Sprintf("%s (%s) contains time of cohort %s that the statistic patients cannot share, so %s%s",
+			k.Whose, earlier.Statistic, earlier.Cohort, adviseOpening(k), adviseOtherTime(earlier))
 	}
 	return fmt.Sprintf("%s has used up patients of cohort %s, so %s%s", k.Whose, earlier.Cohort, adviseOpening(k), otherPatients)
 }

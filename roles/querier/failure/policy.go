@@ -18,7 +18,7 @@ type Allowed struct {
 	Statistic, Signal, Purpose string
 	Cohort, Patient            string
 
-	UsedUp *UsedUp // replaces the example, if an earlier result rules that out; it has only Earlier and Whose
+	UsedUp *UsedUp // an earlier result that rules out the example for the last day; it has only Earlier and Whose
 }
 
 // Grant is the right that would allow a query. Cohort or Patients is empty if the querier gave no name,
