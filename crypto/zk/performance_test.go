@@ -22,7 +22,7 @@ var mostProve = map[Circuit]float64{Epoch: 2.5, Answer4: 5, Answer16: 8, KeyShar
 // BenchmarkFigures prints the circuit tables of docs/performance.md.
 // Each circuit is measured in processes of its own, so that the peak of
 // memory is its own, and beside R in each of them: what depends on the machine
-// cancels in the ratio. About a minute of CPU. An answer costs 25,317 constraints, and 1,030 for
+// cancels in the ratio. About a minute of CPU. An answer costs 11,610 constraints, and 1,165 for
 // each of its slots for a patient. The page's estimates for a Raspberry Pi 4 assume a core that is
 // 10 to 17 times slower than one with R = 157 ms.
 //

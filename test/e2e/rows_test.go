@@ -53,13 +53,13 @@ type prepared struct {
 // as the small one: the time must not depend on the rows. On two cores of an EPYC, the cores are idle
 // for 4 % of a query, and field multiplications take almost half of it.
 //
-// Committing the large past takes 1,008 epoch proofs per gateway, a quarter of an
-// hour on two cores. It is kept in $STATNET_BENCH_DIR, if that is set, so that a second
+// Committing the large past takes 1,008 epoch proofs per gateway, a few
+// minutes on two cores. It is kept in $STATNET_BENCH_DIR, if that is set, so that a second
 // run only queries; the policy's limit on repeated queries refuses a third. Stored networks are good
 // for a week, after which a ledger takes no more heartbeats of that age. If $STATNET_BENCH_BASELINE
 // names another binary, that one gets two networks with the same data.
 func BenchmarkRows(b *testing.B) {
-	level.SkipUnlessLong(b, "a quarter of an hour of proofs")
+	level.SkipUnlessLong(b, "minutes of proofs")
 	dir := os.Getenv("STATNET_BENCH_DIR")
 	if dir == "" {
 		dir = b.TempDir()
