@@ -3,6 +3,7 @@ package gateway
 import (
 	"bytes"
 	"context"
+	"sync"
 	"testing"
 	"time"
 
@@ -15,12 +16,21 @@ import (
 // keyNoter remembers with which proof keys each epoch proof was made.
 type keyNoter struct {
 	Prover
-	manifests map[record.Hash]record.Hash // by the proof's digest
+	*proofManifests
+}
+
+// proofManifests holds the manifest of each proof.
+type proofManifests struct{ byDigest sync.Map }
+
+// madeWith reports whether the proof of a SAMPLE's first patient was made with the keys of manifest.
+func (m *proofManifests) madeWith(s *record.Sample, manifest record.Hash) bool {
+	got, _ := m.byDigest.Load(s.Patients[0].Proof)
+	return got == manifest
 }
 
 func (p keyNoter) ProveEpoch(ctx context.Context, manifest record.Hash, st zk.EpochStatement, w zk.EpochWitness) (zk.Proof, error) {
 	proof, err := p.Prover.ProveEpoch(ctx, manifest, st, w)
-	p.manifests[blobDigest(proof)] = manifest
+	p.byDigest.Store(blobDigest(proof), manifest)
 	return proof, err
 }
 
@@ -31,7 +41,7 @@ func TestNoSampleIsSignedWithProofsOfReplacedKeys(t *testing.T) {
 	for _, how := range []string{"it keeps running", "it is restarted", "it catches up while it seals"} {
 		t.Run(how, func(t *testing.T) {
 			resting(t, func(t *testing.T, w *gatewayUnderTest) {
-				made, next := map[record.Hash]record.Hash{}, record.Hash(bytes.Repeat([]byte{7}, 32))
+				made, next := new(proofManifests), record.Hash(bytes.Repeat([]byte{7}, 32))
 				w.Prover = keyNoter{w.Prover, made}
 				for k := int64(3); k < epochs; k++ {
 					w.beatIn(t, firstEpoch+k, "p-0001", "p-0002")
@@ -53,7 +63,7 @@ func TestNoSampleIsSignedWithProofsOfReplacedKeys(t *testing.T) {
 
 				outdated := 0
 				for _, s := range w.expectSamples(t, epochs, "after the outage") {
-					if made[s.Patients[0].Proof] != next {
+					if !made.madeWith(s, next) {
 						outdated++
 					}
 				}

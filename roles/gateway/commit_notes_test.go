@@ -35,18 +35,17 @@ func (w *gatewayUnderTest) rhoOf(t *testing.T, k int64) [20]byte {
 func TestKilledBeforeTheCommitment(t *testing.T) {
 	w := newCommitWorld(t)
 	w.open(t)
-	var first [][32]byte
-	w.rec.onEpoch = func(s zk.EpochStatement) error { first = append(first, s.ComNew); return errDown }
+	first := map[record.Pseudonym][32]byte{}
+	w.rec.onEpoch = func(s zk.EpochStatement) error { first[s.Pseudonym] = s.ComNew; return errDown }
 	w.prove(t)
 	w.open(t)
 	if _, ok, err := w.Store.Commitment("p-0001", firstEpoch); ok || err != nil {
 		t.Fatalf("committed already: %t, %v", ok, err)
 	}
 	w.rec.onEpoch = func(s zk.EpochStatement) error {
-		if len(first) == 0 || s.ComNew != first[0] {
-			t.Errorf("commits to %x, before it was stopped to %x", s.ComNew, first)
+		if s.ComNew != first[s.Pseudonym] {
+			t.Errorf("commits to %x, before it was stopped to %x", s.ComNew, first[s.Pseudonym])
 		}
-		first = first[min(1, len(first)):]
 		return nil
 	}
 	if k := w.prove(t); k != firstEpoch {

@@ -34,8 +34,8 @@ type outagePlan struct {
 type outage struct {
 	*gatewayUnderTest
 	t       *testing.T
-	made    map[record.Hash]record.Hash // the manifest of each proof
-	current record.Hash                 // the verifiers' manifest
+	made    *proofManifests
+	current record.Hash // the verifiers' manifest
 
 	offline    atomic.Bool
 	cutsAtSend atomic.Bool
@@ -71,7 +71,7 @@ func (o *outage) receive(leaf []byte) (uint64, error) {
 
 // decide logs a BATCH about the pending SAMPLEs. One outdated proof refuses all of them.
 func (o *outage) decide() {
-	isOutdated := func(s *record.Sample) bool { return o.made[s.Patients[0].Proof] != o.current }
+	isOutdated := func(s *record.Sample) bool { return !o.made.madeWith(s, o.current) }
 	switch pending := o.ledger.pending(); {
 	case slices.ContainsFunc(pending, isOutdated):
 		o.vote(o.t, record.CodeInvalid)
@@ -105,7 +105,7 @@ func (o *outage) disturb(p outagePlan, step int) {
 
 // lostEpochs runs a plan, and returns the number of epochs that no BATCH accepts.
 func lostEpochs(t *testing.T, w *gatewayUnderTest, p outagePlan) (lost int) {
-	o := &outage{gatewayUnderTest: w, t: t, made: map[record.Hash]record.Hash{}, current: w.ledger.l.State.Manifest()}
+	o := &outage{gatewayUnderTest: w, t: t, made: new(proofManifests), current: w.ledger.l.State.Manifest()}
 	for k := int64(3); k < outageEpochs; k++ {
 		w.beatIn(t, firstEpoch+k, "p-0001", "p-0002")
 	}

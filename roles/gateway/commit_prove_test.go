@@ -3,6 +3,7 @@ package gateway
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -99,6 +100,41 @@ func TestTheAgeOfAnEpoch(t *testing.T) {
 			t.Errorf("%v after its end: %d proofs, want %d\n%s", tt.after, got, tt.want, w.logs)
 		}
 	}
+}
+
+// TestTwoPatientsAreProvenAtATime holds back each proof. The second patient reaches the prover before
+// the first is done, and overtakes her. The third waits, and each commitment is stored for its own patient.
+func TestTwoPatientsAreProvenAtATime(t *testing.T) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
+		const k = firstEpoch + 3
+		var stays []stay
+		release := map[record.Pseudonym]chan struct{}{}
+		for _, id := range []string{"p-11", "p-12", "p-13"} {
+			s := stay{member: w.memberOf(id), Run: store.Run{To: endless}}
+			w.beatIn(t, k, id)
+			stays, release[s.pseudonym] = append(stays, s), make(chan struct{})
+		}
+		var begun atomic.Int32
+		w.Prover = delayedProver{w.Prover, func(st zk.EpochStatement) { begun.Add(1); <-release[st.Pseudonym] }}
+		proven := map[record.Pseudonym][32]byte{}
+		w.rec.onEpoch = func(st zk.EpochStatement) error { proven[st.Pseudonym] = st.ComNew; return nil }
+		done := make(chan error)
+		go func() { done <- w.committer.proveEpoch(t.Context(), k, stays) }()
+
+		synctest.Wait()
+		atOnce := begun.Load()
+		for _, i := range []int{1, 2, 0} {
+			close(release[stays[i].pseudonym])
+			synctest.Wait()
+		}
+		must.OK(t, <-done)
+		must.Equal(t, atOnce, 2)
+		for _, s := range stays {
+			com, _, err := w.Store.Commitment(s.id, k)
+			must.OK(t, err)
+			must.Equal(t, [32]byte(com.Value), proven[s.pseudonym])
+		}
+	})
 }
 
 // TestAPatientWhoseProofFails does not keep the others from being committed.

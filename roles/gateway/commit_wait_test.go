@@ -43,12 +43,12 @@ func TestASampleIsTakenBackWhileItsProofsTravel(t *testing.T) {
 				w := newCommitWorld(t)
 				var hold, slow atomic.Bool
 				release := make(chan struct{})
-				w.rec.onEpoch = func(zk.EpochStatement) error {
+				delay := func(zk.EpochStatement) {
 					if slow.Load() {
 						time.Sleep(tt.proofs) // the bubble's clock
 					}
-					return nil
 				}
+				w.tweak = func(g *Gateway) { g.Prover = delayedProver{g.Prover, delay} }
 				for _, v := range w.verifiers {
 					v.Take = func(leaf []byte) (uint64, error) {
 						hold.Store(true) // the first SAMPLE is posted

@@ -81,6 +81,18 @@ func (r *recorder) proven() int {
 	return r.epochs
 }
 
+// delayedProver calls wait before each epoch proof. Unlike [recorder.onEpoch], wait runs without a
+// lock, so it may block in a bubble.
+type delayedProver struct {
+	Prover
+	wait func(zk.EpochStatement)
+}
+
+func (p delayedProver) ProveEpoch(ctx context.Context, manifest record.Hash, st zk.EpochStatement, w zk.EpochWitness) (zk.Proof, error) {
+	p.wait(st)
+	return p.Prover.ProveEpoch(ctx, manifest, st, w)
+}
+
 // proofOf is never the same twice, like a proof.
 func proofOf(size int, parts ...any) zk.Proof {
 	h := sha256.Sum256(fmt.Append(nil, parts...))
