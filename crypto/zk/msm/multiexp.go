@@ -2,7 +2,6 @@ package msm
 
 import (
 	"iter"
-	"math/bits"
 	"slices"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
@@ -40,7 +39,9 @@ func (b *Basis[P]) MultiExp(scalars []fr.Element) P {
 	if len(scalars) != b.Len() {
 		panic("msm: the number of scalars differs from the number of points")
 	}
-	points, digits := b.mergeEqualScalars(scalars)
+	m := idleMergers.Get().(*merger)
+	defer idleMergers.Put(m)
+	points, digits := m.mergeEqualScalars(b.points, b.index, scalars)
 	c := bestWindow(digits, func(int) int { return 1 })
 	windows := maxBitLen(digits)/c + 1
 
@@ -56,37 +57,6 @@ func (b *Basis[P]) MultiExp(scalars []fr.Element) P {
 		}
 	})
 	return horner[P](byBit)
-}
-
-// mergeEqualScalars returns the distinct scalars other than zero, and for each the sum of its points. A lookup has a wire
-// 1/(x-q) for every query q, but few of them differ.
-func (b *Basis[P]) mergeEqualScalars(scalars []fr.Element) (list, []scalar) {
-	merged := make([]fr.Element, b.points.len())
-	for i, at := range b.index {
-		merged[at].Add(&merged[at], &scalars[i])
-	}
-	// An open-addressing table is several times faster than a map here. The Montgomery form serves as the hash.
-	type slot struct{ position, first int32 } // position 0 marks a free slot, so the others count from 1
-	table := make([]slot, 1<<bits.Len(uint(len(merged)*3/2)))
-	distinct := make([]scalar, 0, len(merged))
-	a, release := borrowAdder(b.points.degree)
-	defer release()
-	a.addends = slices.Grow(a.addends, len(merged))
-	for i := range merged {
-		if merged[i].IsZero() {
-			continue
-		}
-		at := int(merged[i][1]) & (len(table) - 1)
-		for table[at].position != 0 && merged[table[at].first] != merged[i] {
-			at = (at + 1) & (len(table) - 1)
-		}
-		if table[at].position == 0 {
-			distinct = append(distinct, newScalar(&merged[i]))
-			table[at] = slot{int32(len(distinct)), int32(i)}
-		}
-		a.collect(int(table[at].position-1), newTerm(i, 0))
-	}
-	return a.sumCollected(b.points, len(distinct)), distinct
 }
 
 // fillBuckets returns 2^(c-1) buckets for each window in [from, to). Bucket k is the sum of the points whose digit is k+1,
