@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"sync/atomic"
@@ -102,17 +103,26 @@ func TestTheAgeOfAnEpoch(t *testing.T) {
 	}
 }
 
+// newStays returns the stays of n further patients, who have heartbeats in epoch k.
+func (w *gatewayUnderTest) newStays(t *testing.T, k int64, n int) (stays []stay) {
+	t.Helper()
+	for i := range n {
+		s := stay{member: w.memberOf(fmt.Sprint("p-1", i)), Run: store.Run{To: endless}}
+		w.beatIn(t, k, s.id)
+		stays = append(stays, s)
+	}
+	return stays
+}
+
 // TestTwoPatientsAreProvenAtATime holds back each proof. The second patient reaches the prover before
 // the first is done, and overtakes her. The third waits, and each commitment is stored for its own patient.
 func TestTwoPatientsAreProvenAtATime(t *testing.T) {
 	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		const k = firstEpoch + 3
-		var stays []stay
+		stays := w.newStays(t, k, 3)
 		release := map[record.Pseudonym]chan struct{}{}
-		for _, id := range []string{"p-11", "p-12", "p-13"} {
-			s := stay{member: w.memberOf(id), Run: store.Run{To: endless}}
-			w.beatIn(t, k, id)
-			stays, release[s.pseudonym] = append(stays, s), make(chan struct{})
+		for _, s := range stays {
+			release[s.pseudonym] = make(chan struct{})
 		}
 		var begun atomic.Int32
 		w.Prover = delayedProver{w.Prover, func(st zk.EpochStatement) { begun.Add(1); <-release[st.Pseudonym] }}
@@ -133,6 +143,24 @@ func TestTwoPatientsAreProvenAtATime(t *testing.T) {
 			com, _, err := w.Store.Commitment(s.id, k)
 			must.OK(t, err)
 			must.Equal(t, [32]byte(com.Value), proven[s.pseudonym])
+		}
+	})
+}
+
+// TestAStoppedGatewayBeginsNoFurtherProof stops the gateway during the first of ten proofs.
+func TestAStoppedGatewayBeginsNoFurtherProof(t *testing.T) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
+		const k = firstEpoch + 3
+		stays := w.newStays(t, k, 10)
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		w.rec.onEpoch = func(zk.EpochStatement) error { stop(); return nil }
+		before := w.rec.proven()
+		if err := w.committer.proveEpoch(ctx, k, stays); !errors.Is(err, context.Canceled) {
+			t.Errorf("proveEpoch = %v, want %v", err, context.Canceled)
+		}
+		if got := w.rec.proven() - before; got > 2 {
+			t.Errorf("%d proofs, want at most the two that had begun", got)
 		}
 	})
 }

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"crypto/sha256"
-	"fmt"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -140,12 +139,7 @@ func TestASampleHasNoMorePatientsThanFit(t *testing.T) {
 		t.Skip("commits to 200 patients")
 	}
 	resting(t, func(t *testing.T, w *gatewayUnderTest) {
-		var stays []stay
-		for i := range record.MaxSamples + 1 {
-			s := stay{member: w.memberOf(fmt.Sprint("p-1", i)), Run: store.Run{To: endless}}
-			w.beatIn(t, firstEpoch+3, s.id)
-			stays = append(stays, s)
-		}
+		stays := w.newStays(t, firstEpoch+3, record.MaxSamples+1)
 		must.OK(t, w.committer.proveEpoch(t.Context(), firstEpoch+3, stays))
 		must.Equal(t, len(w.row(t, firstEpoch+3).Patients), record.MaxSamples)
 		must.Equal(t, w.logs.Count(errSampleFull.Error()), 1)

@@ -14,7 +14,8 @@ import (
 // tooShort is a physiologically impossible interval, in ms.
 const tooShort = 150
 
-// epochForger makes a gateway commit to a different state than it proves in its first epoch.
+// epochForger makes a gateway commit to a different state than it proves in its first epoch. It
+// chooses the patient whose proof is finished first, who can differ from run to run.
 type epochForger struct {
 	gateway.Prover
 	g *gateway.Gateway
