@@ -452,7 +452,8 @@ func TestAnAuditedWindowOfPatientsIsNotShortened(t *testing.T) {
 func TestNoWindowIsAdvisedThatAPooledResultRulesOut(t *testing.T) {
 	r := newResearch(t, fsmtest.Options{}, researchRule)
 	open := "statnet report " + shortID(r.mustRun(t, r.request(stat.Mean, "study", 1)).Query.ID) // 10:00 to 11:00
-	must.Contains(t, r.refuses(t, r.request(stat.Variance, "study", 1)), open, "--stat patients --cohort study --purpose research --from FROM --to TO --dry-run")
+	must.Contains(t, r.refuses(t, r.request(stat.Variance, "study", 1)), open,
+		"in another window that has ended and has every recording: statnet query --stat patients --cohort study --purpose research --from FROM --to TO --dry-run")
 	for hours, isInTheWay := range map[time.Duration]bool{0: true, 1: false} {
 		ask := r.request(stat.Patients, "study", 2)
 		ask.To = ask.To.Add(-hours*time.Hour - time.Minute)
