@@ -16,15 +16,15 @@ import (
 )
 
 // mostProve is the most CPU that a proof of each circuit's sample may cost, in R. The ratio depends on the
-// processor's caches: Answer16 costs 4.7 R on an AMD EPYC, and 6 to 7 R on a shared Intel Xeon.
+// processor's caches: Answer16 costs 4.7 R on an AMD EPYC without AVX-512, and 6 to 7 R on a shared Intel Xeon.
 var mostProve = map[Circuit]float64{Epoch: 2.5, Answer4: 5, Answer16: 8, KeyShare: 3.8, KeySwitch: 7.5}
 
 // BenchmarkFigures prints the circuit tables of docs/performance.md.
 // Each circuit is measured in processes of its own, so that the peak of
 // memory is its own, and beside R in each of them: what depends on the machine
 // cancels in the ratio. About a minute of CPU. An answer costs 11,610 constraints, and 1,165 for
-// each of its slots for a patient. The page's estimates for a Raspberry Pi 4 assume a core that is
-// 10 to 17 times slower than one with R = 157 ms.
+// each of its slots for a patient. The page's R for a Raspberry Pi 4 assumes a core that is
+// 10 to 17 times slower than an EPYC's with R = 157 ms.
 //
 //	go test -run '^$' -bench Figures -benchtime 1x ./crypto/zk
 func BenchmarkFigures(b *testing.B) {
