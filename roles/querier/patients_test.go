@@ -177,7 +177,8 @@ func TestAPooledResultIsInTheWayOfPatients(t *testing.T) {
 	withAndWithoutProofs(t, func(t *testing.T, r *research) {
 		pooled := r.mustRun(t, r.request(stat.Mean, "study", 1))
 		ask := r.request(stat.Patients, "study", 2)
-		text := r.refuses(t, ask, "(mean) contains some of this time", "next:  query a window outside Wed 18 Nov 2026, 10:00 to 11:00 UTC")
+		text := r.refuses(t, ask, "(mean) contains some of this time",
+			"next:  query a window outside Wed 18 Nov 2026, 10:00 to 11:00 UTC that has ended and has every recording that you need")
 		must.Lacks(t, text, "repeat")
 		f, err := r.dryRun(t, ask)
 		must.Equal(t, err != nil, pooled.Proven)
@@ -453,7 +454,7 @@ func TestNoWindowIsAdvisedThatAPooledResultRulesOut(t *testing.T) {
 	r := newResearch(t, fsmtest.Options{}, researchRule)
 	open := "statnet report " + shortID(r.mustRun(t, r.request(stat.Mean, "study", 1)).Query.ID) // 10:00 to 11:00
 	must.Contains(t, r.refuses(t, r.request(stat.Variance, "study", 1)), open,
-		"in another window that has ended and has every recording: statnet query --stat patients --cohort study --purpose research --from FROM --to TO --dry-run")
+		"an allowed query: statnet query --stat patients --cohort study --purpose research --from FROM --to TO --dry-run")
 	for hours, isInTheWay := range map[time.Duration]bool{0: true, 1: false} {
 		ask := r.request(stat.Patients, "study", 2)
 		ask.To = ask.To.Add(-hours*time.Hour - time.Minute)

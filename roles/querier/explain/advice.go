@@ -23,7 +23,7 @@ func suggest(a failure.Allowed) string {
 	case a.UsedUp != nil && fsm.CountsPatients(a.UsedUp.Earlier.Record):
 		return adviseOnUsedUp(*a.UsedUp)
 	case a.UsedUp != nil: // the policy has refused the request, so another window alone does not help
-		return adviseOnUsedUp(*a.UsedUp) + "; an allowed query, in another window that has ended and has every recording: " + dryRun
+		return adviseOnUsedUp(*a.UsedUp) + "; an allowed query: " + dryRun
 	case a.Cohort != "" && a.Statistic == config.PerPatient: // an arbitrary window would use up the patients
 		return "an allowed query, in " + wholeWindow + ": " + dryRun
 	case a.Cohort != "":

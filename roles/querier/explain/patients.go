@@ -100,8 +100,14 @@ func adviseOnUsedUp(k failure.UsedUp) string {
 	return fmt.Sprintf("%s has used up patients of cohort %s, so %s%s", k.Whose, earlier.Cohort, adviseOpening(k), otherPatients)
 }
 
+// adviseOtherTime is the advice about a query whose time is in an earlier result. If that result is pooled, the
+// query counts patients, and would use them up in any window.
 func adviseOtherTime(earlier *record.Query) string {
-	return "query a window outside " + report.FormatWindow(timeOf(earlier.From), timeOf(earlier.To)) + ", or other patients"
+	window := "a window outside " + report.FormatWindow(timeOf(earlier.From), timeOf(earlier.To))
+	if !fsm.CountsPatients(earlier) {
+		window += " that has ended and has every recording that you need"
+	}
+	return "query " + window + ", or other patients"
 }
 
 func usedUp(k failure.UsedUp) wording {
