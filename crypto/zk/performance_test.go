@@ -16,7 +16,7 @@ import (
 )
 
 // mostProve is the most CPU that a proof of each circuit's sample may cost, in R. The ratio depends on the
-// processor's caches: Answer16 costs 4.7 R on an AMD EPYC without AVX-512, and 6 to 7 R on a shared Intel Xeon.
+// processor: Answer16 costs 2 R on an AMD EPYC with AVX-512, and has cost 7 R on a shared Intel Xeon.
 var mostProve = map[Circuit]float64{Epoch: 2.5, Answer4: 5, Answer16: 8, KeyShare: 3.8, KeySwitch: 7.5}
 
 // BenchmarkFigures prints the circuit tables of docs/performance.md.
