@@ -9,8 +9,7 @@
 //
 //  1. Define a new version of the epoch notes (docs/reference/notes.md) in ecg/strip, because each
 //     version has a fixed number of kinds. Gateways may commit to that version only under a new
-//     feature in chain/fsm/version.go, because older queriers cannot read it. Gateways must also
-//     keep the new kind out of the rows that an older build reads after a downgrade. Add a [Scope],
+//     feature in chain/fsm/version.go, because a querier must know the version. Add a [Scope],
 //     so that older epochs do not count as free of the event.
 //  2. Append a [Kind], and fill in its entry in names, priorities and titles. The compiler does not
 //     notice a missing entry.

@@ -92,6 +92,31 @@ func HeaderOf(files fs.FS, path string) string {
 	return ""
 }
 
+// Files returns the existing files from which [Open] reads the recording at path. Those of a WFDB
+// record are its header and its signal files, and then those of each segment.
+func Files(path string) []string {
+	header := HeaderOf(wfdb.Disk, path)
+	if header == "" {
+		return []string{path}
+	}
+	files, segments := filesOfHeader(header)
+	for _, s := range segments {
+		ofSegment, _ := filesOfHeader(filepath.Join(filepath.Dir(header), s.Name+".hea")) // segments do not nest
+		files = append(files, ofSegment...)
+	}
+	return slices.DeleteFunc(slices.Compact(files), func(file string) bool { return !exists(wfdb.Disk, file) })
+}
+
+// filesOfHeader returns a WFDB header with its signal files, and its segments.
+func filesOfHeader(header string) ([]string, []wfdb.Segment) {
+	h, _ := wfdb.ReadHeader(header) // Open reports the error
+	files := []string{header}
+	for _, s := range h.Signals {
+		files = append(files, filepath.Join(filepath.Dir(header), s.File))
+	}
+	return files, h.Segments
+}
+
 // headOf is a file's first bytes.
 func headOf(files fs.FS, path string) []byte {
 	f, err := files.Open(path)

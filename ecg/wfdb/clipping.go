@@ -18,7 +18,7 @@ const (
 	manyClipped = 10 // runs that cause a warning where they must be read as gaps
 )
 
-// Marked returns a count as earlier builds read it: [Missing] if it is the lowest of its format,
+// Marked returns a count as 0.8 and earlier read it: [Missing] if it is the lowest of its format,
 // even if it is a clipped sample. Gateways have stored digests of these counts.
 func (s Signal) Marked(count int32) int32 {
 	if s.MayClipLow && count == formats[s.Format].missing {

@@ -26,7 +26,7 @@ type savedAnalysis struct {
 	DominantBeat []byte `json:"dominant_beat"`
 }
 
-// newAnalysis resumes from a saved state. If saved is nil, or holds an earlier build's data
+// newAnalysis resumes from a saved state. If saved is nil, or holds an earlier release's data
 // under the same key, the analysis learns the patient's dominant beat again.
 func newAnalysis(rateMilliHz int64, saved *json.RawMessage) *analysis {
 	var s savedAnalysis
