@@ -54,7 +54,7 @@ func TestContentDecides(t *testing.T) {
 		}
 	}
 	must.OK(t, os.Truncate(filepath.Join(dir, "huge.csv"), 17<<30))
-	for name, want := range map[string]string{"huge.csv": "larger than 16 GB", "absent": "absent.hea", "words.txt": "no column of numbers", "lone.dat": "no text", ".": "is a folder"} {
+	for name, want := range map[string]string{"huge.csv": "larger than 16 GB", "absent": "absent.hea", "words.txt": "no column of numbers", "lone.dat": "binary data", ".": "is a folder"} {
 		if _, err := Open(filepath.Join(dir, name), Options{}); err == nil || !strings.Contains(err.Error(), want) || errors.Is(err, fs.ErrNotExist) != (name == "absent") {
 			t.Errorf("%s: %v, want %q", name, err, want)
 		}

@@ -3,10 +3,10 @@ package file
 import (
 	"bytes"
 	"fmt"
-	"io"
 	"regexp"
 
 	"statnet/ecg/table"
+	"statnet/internal/bom"
 )
 
 // Unsupported is the error for a file that may be intact but is of a kind, or of a size,
@@ -27,7 +27,8 @@ const (
 // RateAdvice is the remedy for [table.ErrRateRange].
 var RateAdvice = fmt.Sprintf("record or export the ECG at %d to %d Hz, or resample a faster one to such a rate", table.MinRateHz, table.MaxRateHz)
 
-var errBinary = &Unsupported{"no text, but binary data of an unknown kind", exportData + ", or put its WFDB header (.hea) beside it"}
+var errBinary = &Unsupported{"binary data of an unknown kind, or UTF-16 without a byte order mark",
+	"save text as UTF-8; otherwise " + exportData + ", or put its WFDB header (.hea) beside it"}
 
 // headSize is the number of bytes from which the kind of a file is determined.
 const headSize = 4096
@@ -85,7 +86,7 @@ func identifyBinary(head []byte) *Unsupported {
 			}
 		}
 	}
-	if bytes.IndexByte(decodeHead(head), 0) >= 0 {
+	if bytes.IndexByte(bom.Decode(head), 0) >= 0 {
 		return errBinary
 	}
 	return nil
@@ -94,7 +95,7 @@ func identifyBinary(head []byte) *Unsupported {
 // identifyOther names the kind of a file that the reader of tables has refused, if the file
 // is markup or binary data after all. It returns nil for other text.
 func identifyOther(head []byte) *Unsupported {
-	text := bytes.TrimSpace(decodeHead(head))
+	text := bytes.TrimSpace(bom.Decode(head))
 	for _, m := range markups {
 		if bytes.HasPrefix(text, []byte("<")) && m.pattern.Match(text) {
 			return &m.Unsupported
@@ -110,11 +111,4 @@ func identifyOther(head []byte) *Unsupported {
 		return errBinary
 	}
 	return nil
-}
-
-// decodeHead converts the first bytes of a file to UTF-8, as far as they can be decoded.
-func decodeHead(head []byte) []byte {
-	r, _ := table.Text(bytes.NewReader(head))
-	text, _ := io.ReadAll(r)
-	return text
 }

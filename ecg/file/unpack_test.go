@@ -153,6 +153,7 @@ func TestOtherFilesAreRefusedByKind(t *testing.T) {
 		"RIFF\x24\x08\x00\x00WAVEfmt ":                    "a WAV sound file",
 		"BZh91AY&SY":                                      "a bzip2 file",
 		"\x01\x00\x00\x02\x00\x00\x00\x00":                "binary data of an unknown kind",
+		"8\x001\x000\x00\r\x00\n\x00":                     "UTF-16 without a byte order mark; save text as UTF-8",
 		"<!DOCTYPE html>\n<html>Not found</html>":         "an HTML page",
 		"<?xml version='1.0'?>\n<AnnotatedECG/>":          "HL7 aECG",
 		"<log>\n" + formatRR("<rr>%d</rr>\n") + "</log>":  "an XML file",

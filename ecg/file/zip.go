@@ -16,6 +16,7 @@ import (
 	"unicode"
 
 	"statnet/ecg/wfdb"
+	"statnet/internal/bom"
 )
 
 // documents are formats that are zip archives, by an entry that each has.
@@ -168,7 +169,7 @@ func findRecordings(entries []*member) (found []*member, err error) {
 
 // isProse reports a short text in which fewer than a tenth of the characters are digits.
 func isProse(head []byte) bool {
-	text, digits := decodeHead(head), 0
+	text, digits := bom.Decode(head), 0
 	for _, c := range text {
 		if c >= '0' && c <= '9' {
 			digits++

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"unicode"
 
-	"statnet/ecg/table"
 	"statnet/ecg/wfdb"
+	"statnet/internal/bom"
 )
 
 // Record is one record scored in both views.
@@ -123,14 +123,13 @@ func ReadDetections(path string) ([]float64, error) {
 		return nil, fmt.Errorf("read detections: %w", err)
 	}
 	defer f.Close()
-	text, err := table.Text(f)
-	if err != nil {
-		return nil, fmt.Errorf("read detections %s: %w", path, err)
-	}
 	var det []float64
-	in := bufio.NewScanner(text)
+	in := bufio.NewScanner(bom.NewReader(f))
 	for n := 1; in.Scan(); n++ {
 		line, _, _ := strings.Cut(in.Text(), "#")
+		if strings.ContainsRune(line, 0) {
+			return nil, fmt.Errorf("read detections %s: %w", path, bom.ErrZeroBytes)
+		}
 		cells := strings.FieldsFunc(line, func(c rune) bool { return unicode.IsSpace(c) || strings.ContainsRune(`,;"[]`, c) })
 		if len(cells) > 1 && strings.Contains(cells[0], ":") {
 			cells = cells[1:]

@@ -14,6 +14,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/ecg/wfdb"
+	"statnet/internal/bom"
 	"statnet/test/ecgtest"
 	"statnet/test/level"
 	"statnet/test/must"
@@ -195,6 +196,8 @@ func TestRefusedDetections(t *testing.T) {
 	if _, _, err := Dir(dir, dir, nil, Default()); err == nil {
 		t.Error("a directory without annotations is scored")
 	}
+	_, err := ReadDetections(testkit.Write(t, filepath.Join(dir, "utf-16"), "3\x007\x000\x00\n\x00"))
+	must.Is(t, err, bom.ErrZeroBytes)
 	if _, err := ReadDetections(filepath.Join(dir, "none")); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("missing file: %v, want ErrNotExist", err)
 	}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+
+	"statnet/internal/bom"
 )
 
 // Limits of JSON, which is read whole.
@@ -29,12 +31,8 @@ func IsJSON(head []byte) bool { return beginsJSON.Match(head) }
 // section, and the plain values around it are comments below the title. Numbers stay as they
 // are written. Time and memory are proportional to the length of the input.
 func ConvertJSON(r io.Reader) ([]byte, error) {
-	text, err := Text(r)
-	if err != nil {
-		return nil, err
-	}
 	var all bytes.Buffer
-	if _, err := all.ReadFrom(io.LimitReader(text, maxJSON+1)); err != nil {
+	if _, err := all.ReadFrom(io.LimitReader(bom.NewReader(r), maxJSON+1)); err != nil {
 		return nil, err
 	}
 	if all.Len() > maxJSON {

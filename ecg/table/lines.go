@@ -9,9 +9,7 @@ import (
 	"regexp"
 	"slices"
 
-	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"statnet/internal/bom"
 )
 
 // maxLine is the longest line, and the size of the prefix from which the layout
@@ -19,7 +17,7 @@ import (
 const maxLine = 1 << 16
 
 // lines reads text line by line. It accepts UTF-8, other ASCII-compatible
-// encodings and UTF-16 with or without a byte order mark, with any line ending.
+// encodings and UTF-16 with a byte order mark, with any line ending.
 type lines struct {
 	in      *bufio.Reader
 	lineEnd byte
@@ -30,13 +28,10 @@ type lines struct {
 
 // open returns the first lines of r and leaves them to be read.
 func (l *lines) open(r io.Reader) ([][]byte, error) {
-	text, err := Text(r)
-	if err != nil {
-		return nil, err
-	}
-	l.in = bufio.NewReaderSize(text, maxLine)
+	l.in = bufio.NewReaderSize(bom.NewReader(r), maxLine)
 	if head, _ := l.in.Peek(64); beginsJSON.Match(head) {
-		if text, err = fromJSON(l.in); err != nil {
+		text, err := fromJSON(l.in)
+		if err != nil {
 			return nil, err
 		}
 		l.in.Reset(text)
@@ -62,7 +57,7 @@ func (l *lines) peek() (head []byte, whole bool, err error) {
 		return nil, false, err
 	}
 	if bytes.IndexByte(head, 0) >= 0 {
-		return nil, false, errors.New("this is no text")
+		return nil, false, bom.ErrZeroBytes
 	}
 	return head, whole, nil
 }
@@ -77,23 +72,6 @@ func firstLines(head []byte, lineEnd byte, whole bool) [][]byte {
 		all[i] = bytes.Trim(all[i], " \r\n")
 	}
 	return all
-}
-
-// Text returns r without a byte order mark and with UTF-16 converted to UTF-8.
-// ASCII-compatible encodings without a mark pass unchanged.
-func Text(r io.Reader) (io.Reader, error) {
-	raw := bufio.NewReader(r)
-	head, err := raw.Peek(4)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return raw, err
-	}
-	plain := encoding.Nop.NewDecoder()
-	if len(head) == 4 && head[1] == 0 && head[3] == 0 {
-		plain = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewDecoder()
-	} else if len(head) == 4 && head[0] == 0 && head[2] == 0 {
-		plain = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewDecoder()
-	}
-	return transform.NewReader(raw, unicode.BOMOverride(plain)), nil
 }
 
 // all yields the lines without their ends.

@@ -133,7 +133,6 @@ func TestListsAsPeopleHaveThem(t *testing.T) {
 		"units below the heading":  list("time;RR\n(ms);(ms)\n", "{at};{rr}\n"),
 		"byte order mark":          list("\ufefftime_ms,rr_ms\r\n", "{at},{rr}\r\n"),
 		"UTF-16":                   utf16("\xff\xfe", list("time_ms\trr_ms\r\n", "{at}\t{rr}\r\n")),
-		"UTF-16 without a mark":    utf16("", list("", "{rr}\r\n")),
 		"old line ends":            list("time_ms,rr_ms\r", "{at},{rr}\r"),
 		"semicolons":               list("time_ms;rr_ms\n", "{at};{rr}\n"),
 		"semicolons and commas":    list("Zeit [s];RR [s]\n", "{at_s};{rr,s}\n"),

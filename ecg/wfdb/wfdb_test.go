@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"statnet/ecg"
+	"statnet/internal/bom"
 	"statnet/test/ecgtest"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -119,7 +120,7 @@ func TestHeaderDefaults(t *testing.T) {
 func TestHeadersAsSaved(t *testing.T) {
 	header := "a 1 250 4\na.dat 16 200 12 0 0 0 0 II\n"
 	wide := func(s string) string { return strings.ReplaceAll(s, "", "\x00")[1:] }
-	for _, text := range []string{header, strings.ReplaceAll(header, "\n", "\r"), strings.ReplaceAll(header, "\n", "\r\n"), "\ufeff" + header, "\xff\xfe" + wide(header), wide(header)} {
+	for _, text := range []string{header, strings.ReplaceAll(header, "\n", "\r"), strings.ReplaceAll(header, "\n", "\r\n"), "\ufeff" + header, "\xff\xfe" + wide(header)} {
 		dir := t.TempDir()
 		testkit.Write(t, filepath.Join(dir, "A.HEA"), text)
 		testkit.Write(t, filepath.Join(dir, "A.DAT"), make([]byte, 8))
@@ -135,6 +136,8 @@ func TestHeadersAsSaved(t *testing.T) {
 			}
 		}
 	}
+	_, err := ParseHeader([]byte(wide(header)))
+	must.Is(t, err, bom.ErrZeroBytes)
 }
 
 func TestRefusedHeaders(t *testing.T) {

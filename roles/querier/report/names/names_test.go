@@ -53,7 +53,8 @@ func TestNames(t *testing.T) {
 		"a nickname":            {"patient,name,place\np-0002,Zoë \"Zo\" M,\"3, left\"\n", Person{Name: `Zoë "Zo" M`, Place: "3, left"}, ""},
 		"a nickname first":      {"patient;name\np-0002;\"Zo\" M\n", Person{Name: `"Zo" M`}, ""},
 		"behind a nickname":     {"patient,name\np-0001,Max \"A\" M\np-0003,\"B\" M\np-0002,Zoë\n", Person{Name: "Zoë"}, ""},
-		"a table of numbers":    {"PK\x03\x04\x00\x00\x00patient", Person{}, "it is no text: save it as CSV"},
+		"a table of numbers":    {"PK\x03\x04\x00\x00\x00patient", Person{}, "it is no text, or UTF-16 without a byte order mark: save it as CSV UTF-8"},
+		"UTF-16 without a mark": {inUTF16("patient,name\r\np-0002,Zoë\r\n")[2:], Person{}, "it is no text, or UTF-16 without a byte order mark: save it as CSV UTF-8"},
 		"a file without an end": {"patient,name\n" + strings.Repeat("x", maxNames), Person{}, "longer than 4 MB"},
 	} {
 		n, err := parseNames(strings.NewReader(tt.text))

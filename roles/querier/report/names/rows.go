@@ -12,9 +12,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/charmap"
+	"statnet/internal/bom"
 
-	"statnet/ecg/table"
+	"golang.org/x/text/encoding/charmap"
 )
 
 // namesRow is a row of names.csv.
@@ -152,13 +152,10 @@ func isUniform(rows []namesRow) bool {
 	return len(rows) > 1 && !slices.ContainsFunc(rows, func(r namesRow) bool { return len(r.cells) != len(rows[0].cells) })
 }
 
-// plainText decodes a file in UTF-8, UTF-16 or Windows-1252, and normalises its line ends.
+// plainText decodes a file, and normalises its line ends. A file that is not UTF-8 and has no byte
+// order mark is Windows-1252, in which Excel has saved the names that users keep.
 func plainText(r io.Reader) (string, error) {
-	plain, err := table.Text(io.LimitReader(r, maxNames+1))
-	if err != nil {
-		return "", err
-	}
-	data, err := io.ReadAll(plain)
+	data, err := io.ReadAll(bom.NewReader(io.LimitReader(r, maxNames+1)))
 	if err != nil {
 		return "", err
 	}
@@ -171,7 +168,7 @@ func plainText(r io.Reader) (string, error) {
 		}
 	}
 	if bytes.IndexByte(data, 0) >= 0 {
-		return "", errors.New("it is no text: save it as CSV")
+		return "", errors.New("it is no text, or UTF-16 without a byte order mark: save it as CSV UTF-8")
 	}
 	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(data)), nil
 }
