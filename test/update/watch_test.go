@@ -120,40 +120,30 @@ func (u *rolling) sameLedger(before [][]byte, verifiers []string) {
 // asking is a querier that repeats one query in the background.
 type asking struct {
 	answers atomic.Int64
-	awaited atomic.Int64  // the number of answers for which [asking.again] waits
-	pause   time.Duration // the longest without one; to be read after stop
+	awaited atomic.Int64 // the number of answers for which [asking.again] waits
 	stop    func()
 }
 
-// askAlways asks until stop. It counts the results that have the given exit code and include every
-// gateway, and each of them must have the wanted sums. After half of the repeats that the policy allows, it
-// asks only for [asking.again], so that a slow update does not use them up.
-func (u *rolling) askAlways(exit int, want string, args ...string) *asking {
-	return u.askEach(exit, want, config.DefaultMaxRepeats/2, func(int) []string { return args })
-}
-
-// askEach is [rolling.askAlways] with arguments that depend on the number of the attempt. It stops asking of
-// its own accord after enough answers.
-func (u *rolling) askEach(exit int, want string, enough int64, args func(attempt int) []string) *asking {
-	a, attempts := &asking{}, 0
+// repeatQuery has this build repeat the older build's first query until stop. It counts the complete
+// results, each of which must have the same sums. After half of the repeats that the policy allows,
+// it asks only for [asking.again], so that a slow update does not use them up.
+func (u *rolling) repeatQuery() *asking {
+	a, want := &asking{}, fmt.Sprint(u.results[0].Sums)
 	query := []string{"query", "--config", u.File("dr-a"), "--data-dir", filepath.Join(u.T.TempDir(), "asking")}
 	a.stop = testkit.Run(u.T, func(ctx context.Context) error {
-		for last := time.Now(); clock.Sleep(ctx, 500*time.Millisecond); {
-			if a.answers.Load() >= max(enough, a.awaited.Load()) {
-				last = time.Now()
+		for clock.Sleep(ctx, 500*time.Millisecond) {
+			if a.answers.Load() >= max(config.DefaultMaxRepeats/2, a.awaited.Load()) {
 				continue
 			}
-			attempts++
-			out, _, code := program.Run(harness.MaxWait, harness.Binary, slices.Concat(query, args(attempts))...)
+			out, _, code := program.Run(harness.MaxWait, harness.Binary, slices.Concat(query, u.yesterday)...)
 			var got harness.Answer
 			err := json.Unmarshal([]byte(out), &got)
-			if code != exit || got.Gateways.Included < got.Gateways.Asked {
+			if code != 0 || got.Gateways.Included < got.Gateways.Asked {
 				continue
 			}
 			if err != nil || fmt.Sprint(got.Sums) != want {
 				u.T.Errorf("sums = %v, %v; want %s", got.Sums, err, want)
 			}
-			a.pause, last = max(a.pause, time.Since(last)), time.Now()
 			a.answers.Add(1)
 		}
 		return nil
