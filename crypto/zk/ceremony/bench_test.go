@@ -21,33 +21,22 @@ func resourceUse(b *testing.B) (cpu time.Duration, peakBytes float64) {
 
 // BenchmarkCeremony runs the ceremony of three servers and four verifiers on the real circuits, with a folder for each node and
 // without a network. Every step of a node compiles the circuits, as its process would. The peak memory is that of the whole
-// process, so run one sub-benchmark at a time.
-//
-// The steps of c37d8ccb are those of version 2. Each node would spend the same quarter of an hour on the keys, so one does, and
-// its times count for all seven.
+// process, so run this benchmark alone.
 func BenchmarkCeremony(b *testing.B) {
-	b.Run("current", func(b *testing.B) { measureCeremony(b, Version, 7) })
-	b.Run("c37d8ccb", func(b *testing.B) { measureCeremony(b, 2, 1) })
-}
-
-func measureCeremony(b *testing.B, version, sealers int) {
 	for b.Loop() {
-		r := newRelay(b, version, Full, "server/s1", "server/s2", "server/s3", "verifier/v1", "verifier/v2", "verifier/v3", "verifier/v4")
+		r := newRelay(b, Full, "server/s1", "server/s2", "server/s3", "verifier/v1", "verifier/v2", "verifier/v3", "verifier/v4")
 		metrics := map[string]float64{}
 		r.step = func(name string, do func()) {
 			debug.FreeOSMemory() // the previous step's process would have ended
 			before, _ := resourceUse(b)
 			began := time.Now()
 			do()
-			wall, times := time.Since(began), 1.0
+			wall := time.Since(began)
 			after, peak := resourceUse(b)
-			if name == "keys" {
-				times = float64(len(r.ms)) / float64(sealers)
-			}
 			b.Logf("%s: %.1f s, %.1f s of CPU time", name, wall.Seconds(), (after - before).Seconds())
-			metrics["wall-s"] += times * wall.Seconds()
-			metrics["cpu-s"] += times * (after - before).Seconds()
-			metrics[name+"-cpu-s"] += times * (after - before).Seconds()
+			metrics["wall-s"] += wall.Seconds()
+			metrics["cpu-s"] += (after - before).Seconds()
+			metrics[name+"-cpu-s"] += (after - before).Seconds()
 			metrics["memory-MB"] = peak / 1e6
 			for unit, dir := range map[string]string{"disk-MB": "", "coordinator-disk-MB": "coordinator"} {
 				metrics[unit] = max(metrics[unit], megabytes(b, filepath.Join(r.root, dir)))
@@ -55,7 +44,7 @@ func measureCeremony(b *testing.B, version, sealers int) {
 		}
 		r.takeTurns(func() {})
 		manifests := map[Hash]bool{}
-		for _, m := range r.ms[:sealers] {
+		for _, m := range r.ms {
 			manifests[r.seal(m)] = true
 			for _, phase := range []string{"phase1", "phase2"} { // a node keeps only the keys
 				must.OK(b, os.RemoveAll(filepath.Join(r.root, m.path, phase)))

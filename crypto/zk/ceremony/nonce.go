@@ -82,10 +82,8 @@ func (t *Transcript) Own(path, nonceFile string) error {
 // file of mode 0600. It reuses the nonce of an interrupted turn, but never that
 // of another ceremony.
 func newNonce(file string, head Hash) (Hash, error) {
-	if info, err := os.Stat(file); err == nil && info.Size() > int64(len(head)) {
-		if n, err := readNonce(file, head); err == nil {
-			return n, nil
-		}
+	if n, err := readNonce(file, head); err == nil {
+		return n, nil
 	}
 	var n Hash
 	rand.Read(n[:])
@@ -96,15 +94,13 @@ func newNonce(file string, head Hash) (Hash, error) {
 }
 
 // readNonce reads a nonce file, which holds the nonce, the hash of its
-// ceremony's head and the hashes of the turns taken. The first release wrote
-// only the nonce.
+// ceremony's head and the hashes of the turns taken.
 func readNonce(file string, head Hash) (Hash, error) {
 	b, err := os.ReadFile(file)
 	if err != nil {
 		return Hash{}, err
 	}
 	switch {
-	case len(b) == len(head):
 	case len(b) < 2*len(head) || len(b)%len(head) != 0:
 		return Hash{}, fmt.Errorf("%s has %d bytes, it was damaged", file, len(b))
 	case Hash(b[len(head):2*len(head)]) != head:

@@ -29,7 +29,7 @@ func TestNeedsSeal(t *testing.T) {
 		t.Errorf("head = %+v", h)
 	}
 	for i, step := range []struct {
-		seal  bool // this step is Seal
+		seal  bool // this step is Prepare
 		needs bool // before it
 	}{{false, false}, {false, false}, {false, false}, {true, true}, {false, false}, {false, false}, {true, true}} {
 		if got := c.NeedsSeal(); got != step.needs {
@@ -39,7 +39,7 @@ func TestNeedsSeal(t *testing.T) {
 			t.Errorf("step %d: due is %s by %s, %t", i+1, round, by.Path, ok)
 		}
 		if step.seal {
-			_, _, err = c.Seal()
+			err = c.Prepare()
 		} else {
 			_, err = c.Contribute(ms[0], ms[0].nonce)
 		}
@@ -47,6 +47,8 @@ func TestNeedsSeal(t *testing.T) {
 			t.Fatalf("step %d: %v", i+1, err)
 		}
 	}
+	_, err = c.SealAs(ms[0].path, ms[0].nonce)
+	must.OK(t, err)
 	must.OK(t, os.Remove(filepath.Join(dir, "phase2/large/00-wires.bin")))
 	if !c.NeedsSeal() {
 		t.Error("finished keys can be made again at any time")
@@ -119,7 +121,7 @@ func TestNonces(t *testing.T) {
 	if again, err := newNonce(file, Hash{2}); err != nil || again == first {
 		t.Errorf("in another ceremony: %x, %v, want a new one", again[:4], err)
 	}
-	for _, old := range [][]byte{first[:31], first[:]} { // half a nonce, and a first-release nonce, which names no ceremony
+	for _, old := range [][]byte{first[:31], first[:]} { // a cut nonce, and one of statnet 0.1, which names no ceremony
 		testkit.Write(t, file, old)
 		if again, err := newNonce(file, head); err != nil || again == first {
 			t.Errorf("over %d bytes: %x, %v, want a new one", len(old), again[:4], err)
@@ -206,12 +208,11 @@ func TestNothingFollowsADamagedFile(t *testing.T) {
 	for _, round := range rounds {
 		if round == RoundPhase2 {
 			damage("phase1/02-server-s2.bin")
-			if _, _, err := f.open(t).Seal(); !errors.Is(err, ErrTranscript) {
-				t.Errorf("seal over a damaged contribution: %v", err)
+			if err := f.open(t).Prepare(); !errors.Is(err, ErrTranscript) {
+				t.Errorf("Prepare over a damaged contribution: %v", err)
 			}
 			damage("phase1/02-server-s2.bin")
-			_, _, err := f.open(t).Seal()
-			must.OK(t, err)
+			must.OK(t, f.open(t).Prepare())
 		}
 		for i, m := range f.ms {
 			before := map[Round]string{RoundPhase1: "phase1/01-server-s1.bin", RoundPhase2: "phase2/large/01-server-s1.bin"}[round]

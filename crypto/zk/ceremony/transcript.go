@@ -10,9 +10,9 @@ import (
 	"strconv"
 )
 
-// Version is the format version of new transcripts. Versions 1 and 2 can still
-// be continued and verified. They store gnark's compressed files, and version 1
-// has no last round and uses one beacon for both phases.
+// Version is the format version of new transcripts. Versions 1 and 2 can only be verified.
+// They store gnark's compressed files. Version 2 is that of statnet 0.2 to 0.4. Version 1, of
+// statnet 0.1, has no last round and uses one beacon for both phases.
 const Version = 3
 
 // Head holds the ceremony's parameters. Its hash starts the chain of entries.
