@@ -33,3 +33,25 @@ func TestAReleasedDoctorsBackupRestoresHerRecords(t *testing.T) {
 		must.Equal(t, testkit.Read(t, to.dir, name), testkit.Read(t, former, name))
 	}
 }
+
+// TestEarlyBackupFilesRestoreTheirNodes restores the files of the releases that had no other backup.
+func TestEarlyBackupFilesRestoreTheirNodes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("derives eight keys from passphrases")
+	}
+	root := released.Unpack(t, "../../testdata/released-backup-files.tar.gz")
+	for _, commit := range []string{"c94b860", "fa279e18", "c37d8ccb", "d0e2723e"} {
+		for _, id := range []string{"gw-1", "s1"} {
+			t.Run(commit+"/"+id, func(t *testing.T) {
+				former, to := filepath.Join(root, commit, id), newDisk(t)
+				testkit.At(t, time.Date(2027, 1, 5, 15, 0, 0, 0, time.UTC), func(t *testing.T) { // while the certificates are valid
+					_, err := restoreTo(former+".age", string(testkit.Read(t, former+".passphrase")), to)
+					must.OK(t, err)
+				})
+				for _, name := range []string{"record.key", "node.key", "node.pem", "root.pem", "cluster.yaml", "genesis.cbor"} {
+					must.Equal(t, testkit.Read(t, to.dir, name), testkit.Read(t, former, name))
+				}
+			})
+		}
+	}
+}

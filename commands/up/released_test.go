@@ -50,6 +50,7 @@ func TestReleasedBackupRestoresTheComputer(t *testing.T) {
 	for commit, now := range map[string]time.Time{
 		"d9791532": time.Date(2026, 12, 30, 19, 0, 0, 0, time.UTC),
 		"4ae13a3c": time.Date(2027, 1, 1, 15, 0, 0, 0, time.UTC),
+		"2e14dd07": time.Date(2027, 1, 5, 15, 0, 0, 0, time.UTC),
 	} {
 		t.Run(commit, func(t *testing.T) { restoreReleasedComputer(t, commit, now) })
 	}

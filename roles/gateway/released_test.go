@@ -46,7 +46,7 @@ func (d releasedDeposits) GetDeposit(_ context.Context, series, number uint64, r
 // TestReleasedDepositsRestoreTheGateway restores a gateway of each release from its backup file and its deposits. The new store
 // must have the heartbeats of the former one, and the sums that the release printed.
 func TestReleasedDepositsRestoreTheGateway(t *testing.T) {
-	for commit, patient := range map[string]string{"d9791532": "p-0001", "4ae13a3c": "p-0002"} {
+	for commit, patient := range map[string]string{"d9791532": "p-0001", "4ae13a3c": "p-0002", "2e14dd07": "p-0001"} {
 		t.Run(commit, func(t *testing.T) { restoreReleasedGateway(t, commit, patient) })
 	}
 }
@@ -56,6 +56,7 @@ func restoreReleasedGateway(t *testing.T, commit, patient string) {
 	var printed struct {
 		Window       struct{ From, To time.Time }
 		Sums         struct{ Count, Sum uint64 }
+		All          struct{ Count, Sum uint64 } `json:"all_intervals"` // since 0.11
 		Verification struct{ Checkpoint struct{ Origin string } }
 	}
 	must.OK(t, json.Unmarshal(testkit.Read(t, dir, "answer.json"), &printed))
@@ -73,6 +74,8 @@ func restoreReleasedGateway(t *testing.T, commit, patient string) {
 	must.OK(t, err)
 	must.Equal(t, sums.N, printed.Sums.Count)
 	must.Equal(t, sums.S1, printed.Sums.Sum)
+	must.Equal(t, sums.All.N, printed.All.Count)
+	must.Equal(t, sums.All.S1, printed.All.Sum)
 	beatsOf := func(s *store.Store) (beats []ecg.Beat) {
 		must.OK(t, s.Beats(patient, 0, to.UnixMicro(), func(b ecg.Beat) error {
 			beats = append(beats, b)

@@ -57,9 +57,9 @@ func readList(t *testing.T, build, path string, l rrlists.List) (_ outcome, why 
 // It begins with those whose titles name a duration, which 0.10.0 took for the unit of their times.
 // The last ones have a few impossible numbers. This build must read those if it reads the list without them.
 func TestWhatReleasesReadIsStillRead(t *testing.T) {
-	level.SkipUnlessLong(t, "builds six releases, and runs seven builds on 3,600 files")
+	level.SkipUnlessLong(t, "builds seven releases, and runs eight builds on 3,600 files")
 	const ordinary, lists = 3000, 3600
-	releases := []string{harness.Protocol7Release, harness.BackupRelease, harness.DeskRelease, harness.DayHoursRelease, harness.ResearchRelease, harness.AuditRelease}
+	releases := []string{harness.Protocol7Release, harness.BackupRelease, harness.DeskRelease, harness.DayHoursRelease, harness.ResearchRelease, harness.AuditRelease, harness.Protocol8Release}
 	builds := map[string]string{"this build": harness.Binary}
 	counts := map[string]map[outcome]int{"this build": {}}
 	for _, commit := range releases {

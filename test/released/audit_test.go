@@ -27,12 +27,12 @@ func audit(t *testing.T, dir, file string, flags ...string) (string, error) {
 
 // TestNoReleasedTrendFailsItsAudit also requires the confirmation of those whose events today's code finds, too.
 func TestNoReleasedTrendFailsItsAudit(t *testing.T) {
-	confirmed := []string{provenWard, homeWard, watchedWard, deskWard, researchCluster}
+	confirmed := []string{provenWard, homeWard, watchedWard, deskWard, researchCluster, keyedCluster, provenStudy, upgradedWard}
 	for _, release := range slices.Concat(withProtocol5[:1], withProtocol6, confirmed) {
 		t.Run(release, func(t *testing.T) {
 			dir, trends := unpack(t, release), 0
 			var flags []string
-			if release == researchCluster {
+			if slices.Contains([]string{researchCluster, keyedCluster, provenStudy}, release) {
 				flags = []string{"--keys", filepath.Join(dir, "proofs")}
 			}
 			for _, file := range match(t, dir, "dr-a/data/queries/*/receipt.tar") {

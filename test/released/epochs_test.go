@@ -16,8 +16,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// researchEpochs is the number of epoch proofs behind each result of [researchCluster]: two
-// patients were recorded for ten minutes.
+// researchEpochs is the number of epoch proofs behind each result of [researchCluster], and behind
+// the trends of later research clusters: two patients were recorded for ten minutes.
 const researchEpochs = 4
 
 // TestReceiptsKeepTheirEpochProofs audits the receipts of a variance and a trend of 27463914
@@ -41,12 +41,19 @@ func TestReceiptsKeepTheirEpochProofs(t *testing.T) {
 }
 
 func TestAVerifierKeepsItsPacks(t *testing.T) {
-	auditEpochs(t, unpack(t, researchCluster))
+	for _, release := range []string{researchCluster, keyedCluster, provenStudy} {
+		auditEpochs(t, unpack(t, release))
+	}
 }
 
 // TestABackupKeepsItsPacks gives the verifier the index that a restore makes of the backup.
 func TestABackupKeepsItsPacks(t *testing.T) {
-	root := unpack(t, researchArchive)
+	for _, archive := range []string{researchArchive, studyArchive} {
+		t.Run(archive, func(t *testing.T) { restorePacks(t, unpack(t, archive)) })
+	}
+}
+
+func restorePacks(t *testing.T, root string) {
 	dir := filepath.Join(root, "study/cluster")
 	key, err := backup.ReadKey(filepath.Join(dir, "op-1/backup.key"))
 	must.OK(t, err)

@@ -16,14 +16,21 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestFinishedImportsAreNotRepeated runs a gateway's sources on the store of 27463914, which has
-// imported an ECG and a list with lost signal. Neither may deliver a heartbeat again, however this
-// build would read its file.
+// TestFinishedImportsAreNotRepeated runs a gateway's sources on the stores of 27463914, d79b8f2c and
+// 2e14dd07, which have imported an ECG and lists of intervals. None may deliver a heartbeat again,
+// however this build would read its file.
 func TestFinishedImportsAreNotRepeated(t *testing.T) {
-	root := unpack(t, researchArchive)
+	for archive, files := range map[string]int{researchArchive: 2, "released-d79b8f2c": 5, studyArchive: 10} {
+		t.Run(archive, func(t *testing.T) { importAgain(t, unpack(t, archive), files) })
+	}
+}
+
+// importAgain runs the first sources of a research cluster's gateway, which are files.
+func importAgain(t *testing.T, root string, files int) {
 	dir := filepath.Join(root, "study/cluster")
 	gateway, err := config.ReadNode(filepath.Join(dir, "gw-1/node.yaml"))
 	must.OK(t, err)
+	gateway.Patches = gateway.Patches[:files]
 	for i, p := range gateway.Patches {
 		gateway.Patches[i].Source.File = filepath.Join(root, filepath.Base(p.Source.File))
 	}
@@ -39,8 +46,9 @@ func TestFinishedImportsAreNotRepeated(t *testing.T) {
 		must.OK(t, err)
 	}
 	must.Equal(t, buffer.beats.Load(), 0)
-	must.Equal(t, c.State("p-0001"), intake.Ended)
-	must.Equal(t, c.State("p-0002"), intake.Ended)
+	for _, p := range gateway.Patches {
+		must.Equal(t, c.State(p.Patient), intake.Ended)
+	}
 }
 
 // countingBuffer counts the heartbeats that sources deliver, including those that the store drops

@@ -24,30 +24,40 @@ import (
 // keyedPatients are the patients of [keyedCluster] with commitments. Each has two.
 var keyedPatients = []string{"p-0001", "p-0002", "p-0003", "p-0004", "p-0005"}
 
-// TestReceiptsWithKeysStayVerifiable audits the receipts of d79b8f2c offline. Together they have a
-// proof of each circuit, because a gateway proves an answer about five patients with answer16.
-// Missing proofs or an unknown key would not fail the audit, so the test requires its lines.
+// TestReceiptsWithKeysStayVerifiable audits the receipts of d79b8f2c and 2e14dd07 offline. Those of a
+// release together have a proof of each circuit, because a gateway proves an answer about five or more
+// patients with answer16. Missing proofs or an unknown key would not fail the audit, so the test
+// requires its lines.
 func TestReceiptsWithKeysStayVerifiable(t *testing.T) {
 	const sumProofs = "ok  proofs: 3 of key, answers and shares verified again"
-	dir := unpack(t, keyedCluster)
-	keys := "--keys=" + filepath.Join(dir, "proofs")
-	for file, tt := range map[string]struct {
-		figure string // a member of result.json
-		lines  []string
+	const fourEpochs = "ok  epochs: all 4 proofs verified again"
+	const trend = "ok  result: course of rr has the figures in result.json, for 2 patients (p-0001, p-0002), "
+	dirs := map[string]string{keyedCluster: unpack(t, keyedCluster), provenStudy: unpack(t, provenStudy)}
+	for _, tt := range []struct {
+		release, file, querier string
+		figure                 string // a member of result.json
+		lines                  []string
 	}{
-		"receipt-answer4.tar": {"value", []string{sumProofs, "ok  epochs: all 4 proofs verified again",
+		{keyedCluster, "receipt-answer4.tar", "dr-a", "value", []string{sumProofs, fourEpochs,
 			"ok  result: variance of rr is 2123.146483 ms2, for 2 patients (p-0001, p-0002), "}},
-		"receipt-answer16.tar": {"value", []string{sumProofs, "ok  epochs: all 10 proofs verified again",
+		{keyedCluster, "receipt-answer16.tar", "dr-a", "value", []string{sumProofs, "ok  epochs: all 10 proofs verified again",
 			"ok  result: variance of rr is 2332.544984 ms2, for cohort all, "}},
-		"receipt-course.tar": {"rr_rmssd", []string{"ok  epochs: all 4 proofs verified again",
-			"ok  result: course of rr has the figures in result.json, for 2 patients (p-0001, p-0002), "}},
+		{keyedCluster, "receipt-course.tar", "dr-a", "rr_rmssd", []string{fourEpochs, trend}},
+		{provenStudy, "receipt-variance.tar", "dr-a", "sum_of_squared_differences", []string{sumProofs, fourEpochs,
+			"ok  result: variance of rr is 8747.076137 ms2, variance of all intervals is 16534.344067 ms2, " +
+				"RMSSD of all intervals is 182.543096 ms, for 2 patients (p-0002, p-0003), "}},
+		{provenStudy, "receipt-patients.tar", "res", "sd", []string{sumProofs, "ok  epochs: all 20 proofs verified again",
+			"ok  result: patients of rr has the figures of 10 patients in result.json, for cohort all, "}},
+		{provenStudy, "receipt-course.tar", "dr-a", "rr_rmssd", []string{fourEpochs, trend}},
 	} {
-		t.Run(file, func(t *testing.T) {
-			out, err := audit(t, dir, filepath.Join(dir, file), keys)
+		t.Run(tt.release+"/"+tt.file, func(t *testing.T) {
+			dir := dirs[tt.release]
+			keys := "--keys=" + filepath.Join(dir, "proofs")
+			out, err := audit(t, dir, filepath.Join(dir, tt.file), keys)
 			must.OK(t, err)
 			must.Contains(t, out, tt.lines...)
 
-			_, err = audit(t, dir, falsify(t, dir, file, tt.figure), keys)
+			_, err = audit(t, dir, falsify(t, dir, tt.file, tt.querier, tt.figure), keys)
 			must.Equal(t, cli.CodeOf(err), cli.VerificationFailed)
 			must.Contains(t, err.Error(), "result: ", tt.figure)
 		})
@@ -56,14 +66,14 @@ func TestReceiptsWithKeysStayVerifiable(t *testing.T) {
 
 // falsify returns the path of a copy of a receipt, in which a figure has a further digit. The
 // querier has signed the copy.
-func falsify(t *testing.T, dir, file, figure string) string {
+func falsify(t *testing.T, dir, file, querier, figure string) string {
 	t.Helper()
 	r, err := receipt.Read(bytes.NewReader(testkit.Read(t, dir, file)))
 	must.OK(t, err)
 	member := `"` + figure + `": `
 	r.Result = bytes.Replace(r.Result, []byte(member), []byte(member+"1"), 1)
 
-	key, err := pki.LoadRecordKey(filepath.Join(dir, "dr-a/record.key"), "querier/dr-a")
+	key, err := pki.LoadRecordKey(filepath.Join(dir, querier, "record.key"), "querier/"+querier)
 	must.OK(t, err)
 	must.OK(t, r.Sign(readAnswer(t, filepath.Join(dir, "answer.json")).Verification.Checkpoint.Origin, key))
 	path := filepath.Join(t.TempDir(), file)
@@ -71,10 +81,16 @@ func falsify(t *testing.T, dir, file, figure string) string {
 	return path
 }
 
-// TestReleasedChainsCanContinue checks what a gateway of d79b8f2c needs to prove its next epoch:
-// each commitment is the one that the verifier accepted, and opens to the stored sums.
+// TestReleasedChainsCanContinue checks what a gateway of d79b8f2c or 2e14dd07 needs to prove its next
+// epoch: each commitment is the one that the verifier accepted, and opens to the stored sums.
 func TestReleasedChainsCanContinue(t *testing.T) {
-	dir := unpack(t, keyedCluster)
+	for _, release := range []string{keyedCluster, provenStudy} {
+		t.Run(release, func(t *testing.T) { checkChains(t, unpack(t, release)) })
+	}
+}
+
+// checkChains opens the commitments of a cluster's first five patients.
+func checkChains(t *testing.T, dir string) {
 	v, s, index := openVerifier(t, dir), openStore(t, dir), openIndex(t, dir)
 	window := readAnswer(t, filepath.Join(dir, "answer.json"))
 	for _, id := range keyedPatients {
@@ -97,10 +113,12 @@ func TestReleasedChainsCanContinue(t *testing.T) {
 }
 
 func TestAGatewayRemembersItsProofKeys(t *testing.T) {
-	dir := unpack(t, keyedCluster)
-	got, err := openStore(t, dir).ProofKeys()
-	must.OK(t, err)
-	must.Equal(t, got, store.ProofKeys{Manifest: sha256.Sum256(testkit.Read(t, dir, "proofs/manifest.json"))})
+	for _, release := range []string{keyedCluster, provenStudy} {
+		dir := unpack(t, release)
+		got, err := openStore(t, dir).ProofKeys()
+		must.OK(t, err)
+		must.Equal(t, got, store.ProofKeys{Manifest: sha256.Sum256(testkit.Read(t, dir, "proofs/manifest.json"))})
+	}
 }
 
 // TestAPackedTrendKeepsItsFiguresAndCohorts loads the querier's stored result, which has the trends

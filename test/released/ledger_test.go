@@ -37,11 +37,11 @@ import (
 )
 
 // TestCommitments checks that gw-1 can open the commitments that verifiers store. It uses ledgers
-// that began with protocol versions 4 to 7, and one that went through versions 1 to 4 and holds
+// that began with protocol versions 4 to 8, and one that went through versions 1 to 4 and holds
 // SAMPLEs itself.
 func TestCommitments(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it compares every commitment of five clusters")
+		t.Skip("it compares every commitment of six clusters")
 	}
 	root := unpack(t, "released-c94b860")
 	for dir, protocol := range map[string]uint64{
@@ -49,6 +49,7 @@ func TestCommitments(t *testing.T) {
 		unpack(t, "released-fa279e18"): 5,
 		unpack(t, "released-c37d8ccb"): 6,
 		unpack(t, provenWard):          7,
+		unpack(t, provenStudy):         8,
 	} {
 		v, s := openVerifier(t, dir), openStore(t, dir)
 		sameRoot(t, v, readAnswer(t, filepath.Join(dir, "answer.json")))
@@ -96,11 +97,12 @@ func sameRoot(t *testing.T, v *consensus.Node, want answer) {
 // stored key and the server's share. It checks that the querier's stored copy loads completely, too.
 // It returns the patients that the query names.
 func readAgain(t *testing.T, dir string, v *consensus.Node, want answer) (patients []string) {
-	q := openQuerier(t, dir, v)
+	folder := match(t, dir, "*/data/queries/"+want.ID)[0]
+	q := openQuerierOf(t, dir, filepath.Base(filepath.Join(folder, "../../..")), v)
 	q.Now = func() time.Time { return want.Window.To.Add(time.Hour) }
 	kept, err := q.Find(want.ID)
 	must.OK(t, err)
-	if shown, err := os.ReadFile(filepath.Join(q.Dir, "queries", want.ID, "answer.json")); err == nil {
+	if shown, err := os.ReadFile(filepath.Join(folder, "answer.json")); err == nil {
 		got, err := outcome.Load(q, kept)
 		must.OK(t, err)
 		shown = withCorrectedCodes(t, shown)
@@ -132,6 +134,12 @@ func readAgain(t *testing.T, dir string, v *consensus.Node, want answer) (patien
 	if got := decoded(t, encoded(t, a.Result.Sums)); !holds(got, want.Sums) {
 		t.Errorf("sums %v, want %v", got, want.Sums)
 	}
+	if got := decoded(t, encoded(t, a.Result.AllIntervals)); want.AllIntervals != nil && !holds(got, want.AllIntervals) {
+		t.Errorf("all intervals %v, want %v", got, want.AllIntervals)
+	}
+	if got := decoded(t, encoded(t, a.Result.PerPatient)); want.PerPatient != nil && !holds(got, want.PerPatient) {
+		t.Errorf("figures per patient %v, want %v", got, want.PerPatient)
+	}
 	if got, want := cells(encoded(t, a.Result.Value)), cells(want.Value); !slices.Equal(got, want) {
 		t.Errorf("cells %v, want %v", got, want)
 	}
@@ -157,8 +165,13 @@ func sameShare(t *testing.T, dir string, hctx *he.Context, a *querier.Result) {
 	}
 }
 
-// openQuerier opens the files of a querier that knows one verifier.
 func openQuerier(t *testing.T, dir string, v *consensus.Node) *querier.Querier {
+	t.Helper()
+	return openQuerierOf(t, dir, "dr-a", v)
+}
+
+// openQuerierOf opens the files of a querier that knows one verifier.
+func openQuerierOf(t *testing.T, dir, id string, v *consensus.Node) *querier.Querier {
 	t.Helper()
 	policy, err := note.ParsePolicy(testkit.Read(t, dir, "record-3.proof.policy"))
 	must.OK(t, err)
@@ -166,14 +179,14 @@ func openQuerier(t *testing.T, dir string, v *consensus.Node) *querier.Querier {
 	must.OK(t, err)
 	log := slog.New(slog.DiscardHandler)
 	follower, err := chain.NewFollower(chain.FollowerConfig{Genesis: testkit.Read(t, dir, "genesis.cbor"), Cluster: cluster,
-		Sources: []chain.Source{source{v}}, File: filepath.Join(dir, "dr-a/data/ledger.db"), Log: log})
+		Sources: []chain.Source{source{v}}, File: filepath.Join(dir, id, "data/ledger.db"), Log: log})
 	must.OK(t, err)
 	t.Cleanup(func() { must.OK(t, follower.Close()) })
 	hctx, err := he.New(he.Std4096())
 	must.OK(t, err)
-	key, err := pki.LoadRecordKey(filepath.Join(dir, "dr-a/record.key"), "querier/dr-a")
+	key, err := pki.LoadRecordKey(filepath.Join(dir, id, "record.key"), "querier/"+id)
 	must.OK(t, err)
-	return &querier.Querier{ID: "dr-a", Dir: filepath.Join(dir, "dr-a/data"), Cluster: cluster, Origin: policy.Origin, Policy: policy,
+	return &querier.Querier{ID: id, Dir: filepath.Join(dir, id, "data"), Cluster: cluster, Origin: policy.Origin, Policy: policy,
 		Signer: key, Ledger: follower, Verifiers: verifiers{node: v, index: openIndex(t, dir), answers: openAnswers(t, dir)}, HE: hctx, Log: log,
 		Proofs: func(_ context.Context, manifest record.Hash) (querier.ProofKeys, error) {
 			return zk.Load(filepath.Join(dir, "proofs"), manifest, zk.Options{})
@@ -190,7 +203,7 @@ func openVerifier(t *testing.T, dir string) *consensus.Node {
 }
 
 // afterReleases is later than every record in the archives.
-var afterReleases = time.Date(2027, 1, 4, 11, 0, 0, 0, time.UTC)
+var afterReleases = time.Date(2027, 1, 5, 15, 0, 0, 0, time.UTC)
 
 func verifierConfig(t *testing.T, dir string) consensus.Config {
 	t.Helper()

@@ -23,7 +23,7 @@ import (
 // discharged is the patient who left [twoGateways] and [homeWard].
 const discharged = "p-0005"
 
-// placements says whose heartbeats each result holds, for the clusters with two gateways.
+// placements says whose heartbeats each result holds, for the clusters with several gateways.
 var placements = map[string]map[string]placement{
 	// Between "before" and the others, p-0003 moved from gw-1 to gw-2, and p-0005 was discharged from gw-2.
 	twoGateways: {
@@ -51,6 +51,7 @@ var placements = map[string]map[string]placement{
 		"answer-named.json":  {"gw-1": keyedPatients[:2]},
 		"answer-course.json": {"gw-1": keyedPatients[:2]},
 	},
+	foundedStudy: {"answer.json": {"gw-a": nil, "gw-b": nil, "gw-c": nil}},
 }
 
 // exports lists the folders that the released `statnet patient export` wrote in [twoGateways].

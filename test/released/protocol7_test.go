@@ -5,16 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fxamacker/cbor/v2"
-
 	"statnet/chain/fsm"
-	"statnet/chain/merkle"
 	"statnet/chain/record"
 	"statnet/ecg"
 	"statnet/ecg/event"
 	"statnet/store"
 	"statnet/test/must"
-	"statnet/test/testkit"
 )
 
 // handover is the end of the epoch in which patients left their gateways, in both clusters of d0e2723e.
@@ -25,23 +21,7 @@ var handover = time.Date(2026, 12, 29, 21, 45, 0, 0, time.UTC)
 func TestProtocol7IsFrozen(t *testing.T) {
 	for _, release := range withProtocol7 {
 		t.Run(release, func(t *testing.T) {
-			dir := unpack(t, release)
-			file := testkit.Read(t, dir, "v1/data/ledger.state")
-			snapshot := file[merkle.HashSize : len(file)-4] // between root and checksum
-			var got, want storedState
-			must.OK(t, cbor.Unmarshal(snapshot, &want))
-
-			cfg, v := verifierConfig(t, dir), openVerifier(t, dir)
-			replayed := replay(t, cfg, v, want.Data["Size"].(uint64))
-			must.Equal(t, replayed.ProtocolVersion(), 7)
-			written, err := replayed.Snapshot()
-			must.OK(t, err)
-			must.OK(t, cbor.Unmarshal(written, &got))
-			must.Equal(t, got.Data, want.Data)
-
-			restored, err := fsm.Restore(cfg.Cluster, snapshot, v.Leaf)
-			must.OK(t, err)
-			must.Equal(t, restored.Digest(), replayed.Digest())
+			must.Equal(t, restoreState(t, unpack(t, release), "v1").ProtocolVersion(), 7)
 		})
 	}
 }

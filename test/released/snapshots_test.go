@@ -34,8 +34,8 @@ func (s storedState) dropFormat4() {
 }
 
 // TestSnapshotsAcrossTheUpgrade: from a release's leaves this build derives the state that the release
-// stored, plus the stays and the officers' keys. It uses another format, so a release that takes over again
-// applies the leaves too. A restored state goes on behind the ROSTER of the newest protocol like a replayed one.
+// stored, plus the stays and the officers' keys. A restored state goes on behind the ROSTER of the newest
+// protocol like a replayed one.
 func TestSnapshotsAcrossTheUpgrade(t *testing.T) {
 	for _, release := range slices.Concat(withProtocol5, withProtocol6, []string{"released-c37d8ccb/replaced"}) {
 		dir := unpack(t, release)
@@ -50,8 +50,8 @@ func TestSnapshotsAcrossTheUpgrade(t *testing.T) {
 		written, err := replayed.Snapshot()
 		must.OK(t, err)
 		must.OK(t, cbor.Unmarshal(written, &got))
-		if got.dropFormat4(); got.Format == want.Format || !reflect.DeepEqual(got.Data, want.Data) {
-			t.Errorf("%s: this build stores another state of %d leaves than the release, or its format %d", release, replayed.Size(), got.Format)
+		if got.dropFormat4(); !reflect.DeepEqual(got.Data, want.Data) {
+			t.Errorf("%s: this build stores another state of %d leaves than the release", release, replayed.Size())
 		}
 
 		restored, err := fsm.Restore(cfg.Cluster, written, v.Leaf)
@@ -61,11 +61,29 @@ func TestSnapshotsAcrossTheUpgrade(t *testing.T) {
 		if restored.ProtocolVersion() != fsm.Version || restored.Digest() != replayed.Digest() {
 			t.Errorf("%s: rules %d, digest %x; want %d and %x", release, restored.ProtocolVersion(), restored.Digest(), fsm.Version, replayed.Digest())
 		}
-		// A build replays these leaves when it restores a state, so an older one refuses this state.
-		if !slices.Contains(restored.Basis(), restored.Size()-1) {
-			t.Errorf("%s: basis %v lacks the ROSTER of the newest rules", release, restored.Basis())
-		}
 	}
+}
+
+// restoreState returns the state in a node's ledger.state. It requires that a replay of the verifier's
+// leaves gives the same state, and stores the same keys and values.
+func restoreState(t *testing.T, dir, node string) *fsm.State {
+	t.Helper()
+	file := testkit.Read(t, dir, node, "data/ledger.state")
+	snapshot := file[merkle.HashSize : len(file)-4] // between root and checksum
+	var got, want storedState
+	must.OK(t, cbor.Unmarshal(snapshot, &want))
+
+	cfg, v := verifierConfig(t, dir), openVerifier(t, dir)
+	replayed := replay(t, cfg, v, want.Data["Size"].(uint64))
+	written, err := replayed.Snapshot()
+	must.OK(t, err)
+	must.OK(t, cbor.Unmarshal(written, &got))
+	must.Equal(t, got.Data, want.Data)
+
+	restored, err := fsm.Restore(cfg.Cluster, snapshot, v.Leaf)
+	must.OK(t, err)
+	must.Equal(t, restored.Digest(), replayed.Digest())
+	return restored
 }
 
 // replay returns the state of a verifier's first leaves.

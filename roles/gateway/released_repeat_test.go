@@ -1,0 +1,42 @@
+package gateway
+
+import (
+	"encoding/hex"
+	"encoding/json"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/stat"
+	"statnet/test/must"
+	"statnet/test/released"
+	"statnet/test/testkit"
+)
+
+// TestAReleasedCountOfPatientsCanBeRepeated compares the digests that a gateway of 2e14dd07 stored for
+// a result of the statistic patients with those of a repeat, which it would decline if they differed.
+func TestAReleasedCountOfPatientsCanBeRepeated(t *testing.T) {
+	dir := filepath.Join(released.Unpack(t, "../../testdata/released-2e14dd07.tar.gz"), "study/cluster")
+	var printed struct {
+		ID     string `json:"query_id"`
+		Window struct{ From, To time.Time }
+	}
+	must.OK(t, json.Unmarshal(testkit.Read(t, dir, "answer-patients.json"), &printed))
+	query, err := hex.DecodeString(printed.ID)
+	must.OK(t, err)
+	s := openReleasedStore(t, filepath.Join(dir, "gw-1/data", StoreFile))
+	patients, err := s.Patients()
+	must.OK(t, err)
+	must.Equal(t, len(patients), 10)
+
+	for _, id := range patients {
+		sums, err := s.Window(id, printed.Window.From.Unix()/record.WindowGrain, printed.Window.To.Unix()/record.WindowGrain)
+		must.OK(t, err)
+		got, err := figuresDigest(sums, stat.Spec{Statistic: stat.Patients, Signal: stat.RR})
+		must.OK(t, err)
+		want, err := s.Counted(id, [32]byte(query))
+		must.OK(t, err)
+		must.Equal(t, got, want)
+	}
+}
