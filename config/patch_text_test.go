@@ -20,7 +20,7 @@ func TestEveryKeyOfAPatchSurvivesItsText(t *testing.T) {
 	got, err := ParsePatches(FormatPatches(want))
 	must.OK(t, err)
 	must.Equal(t, got, want)
-	written, err := WithPatches("node.yaml", []byte("version: 1\nrole: gateway\nid: gw-1\nradio: {stack: kernel}\n"), want)
+	written, err := WithPatches("node.yaml", []byte("version: 1\nrole: gateway\nid: gw-1\n"), want)
 	must.OK(t, err)
 	n, err := ParseNode("node.yaml", written)
 	must.OK(t, err)

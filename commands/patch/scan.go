@@ -32,7 +32,7 @@ type Device struct {
 	Paired   bool     `json:"paired,omitempty"` // the adapter has a bond with it
 
 	services map[ble.UUID]bool // of all its advertisements
-	pairable bool              // it has no bond, and the stack can create one
+	pairable bool              // it has no bond, and bluetoothd can create one
 }
 
 // listen runs the radio for length and passes each frame to take, which may reset the timer. It

@@ -20,7 +20,7 @@ const (
 )
 
 func TestAssignMakesAStockStrap(t *testing.T) {
-	file := gatewayFile(t, "radio: {stack: kernel}\npatches: []")
+	file := gatewayFile(t, "patches: []")
 	r := radio{open: playedDaemon{method: bluez.SecureConnections}.open}
 	out, err := typePatch(t, r, file, "assign strap-7 c0:00:00:00:00:01")
 	must.OK(t, err)

@@ -89,7 +89,7 @@ func TestErase(t *testing.T) {
 }
 
 func TestEraseRemovesOnlyHerBonds(t *testing.T) {
-	n := &config.Node{Radio: config.Radio{Stack: config.StackKernel}, Patches: []config.Patch{
+	n := &config.Node{Patches: []config.Patch{
 		{ID: "patch-1", Patient: "p-0001", Address: "c0-de-00-00-00-01"},
 		{ID: "patch-2", Patient: "p-0002", Address: "c0:de:00:00:00:02"},
 		{ID: "patch-3", Patient: "p-0003", Address: "C0-DE-00-00-00-02"}, // the strap that p-0002 wore

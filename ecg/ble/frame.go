@@ -94,7 +94,7 @@ type Cause uint8
 
 // Causes below 16 end one patch's link, the others the child.
 const (
-	CauseDisconnected   Cause = 1 // text: the controller's reason
+	CauseDisconnected   Cause = 1 // text: the reason
 	CauseStalled        Cause = 2
 	CauseSetup          Cause = 3
 	CauseStart          Cause = 4 // wrong or no reply to the start sequence
@@ -107,7 +107,6 @@ const (
 	CauseAdapterGone    Cause = 16
 	CauseWedged         Cause = 17
 	CauseNotOpenable    Cause = 18
-	CauseDialWedged     Cause = 19
 	CauseConfiguration  Cause = 20
 )
 
@@ -120,7 +119,7 @@ var causes = map[Cause]string{
 	CauseMTU: "MTU too small", CauseCharacteristic: "characteristic missing", CauseStop: "stopped", CauseFlood: "flood", CausePairing: "pairing demanded",
 	CauseKey:         "not encrypted",
 	CauseAdapterGone: "adapter gone", CauseWedged: "adapter wedged", CauseNotOpenable: "adapter cannot be opened",
-	CauseDialWedged: "connecting wedged", CauseConfiguration: "bad configuration",
+	CauseConfiguration: "bad configuration",
 }
 
 // String names the cause.

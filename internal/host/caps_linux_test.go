@@ -16,8 +16,7 @@ import (
 
 const dropInChild = "STATNET_TEST_DROP"
 
-// TestDropCapabilities checks that a process keeps exactly the capabilities that it names, on the
-// calling thread and on the others.
+// TestDropCapabilities checks that a process keeps no capability, on the calling thread or on the others.
 func TestDropCapabilities(t *testing.T) {
 	if os.Getenv(dropInChild) != "" {
 		dropped(t)
@@ -36,18 +35,12 @@ func checkWithCgo(t *testing.T) {
 	runtime.LockOSThread() // capabilities belong to a thread
 	var none [2]unix.CapUserData
 	must.OK(t, unix.Capset(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &none[0]))
-	must.OK(t, DropCapabilities(nil, nil))
+	must.OK(t, DropCapabilities())
 }
 
 func dropped(t *testing.T) {
-	const raw = 13
-	var keep, hand []uintptr
 	want := map[string]string{"CapInh": "0000000000000000", "CapAmb": "0000000000000000", "CapEff": "0000000000000000", "CapPrm": "0000000000000000"}
-	if Permitted(BindLowPorts) && Permitted(raw) {
-		keep, hand = []uintptr{BindLowPorts}, []uintptr{raw}
-		want["CapEff"], want["CapPrm"] = "0000000000000400", "0000000000002400"
-	}
-	err := DropCapabilities(keep, hand)
+	err := DropCapabilities()
 	if errors.Is(err, syscall.ENOTSUP) {
 		checkWithCgo(t)
 		return

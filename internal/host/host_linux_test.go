@@ -2,15 +2,11 @@ package host
 
 import (
 	"errors"
-	"os"
 	"path/filepath"
-	"regexp"
-	"strconv"
 	"testing"
 
 	"golang.org/x/sys/unix"
 
-	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -58,25 +54,6 @@ func TestRoom(t *testing.T) {
 	}
 	if bytes, percent, err := DiskFree(filepath.Join(t.TempDir(), "absent")); err == nil || bytes != 0 || percent != 0 {
 		t.Errorf("DiskFree of an absent folder = %d, %d, %v, want an error", bytes, percent, err)
-	}
-}
-
-// TestPermitted compares the result with this process's entry in /proc.
-func TestPermitted(t *testing.T) {
-	status, err := os.ReadFile("/proc/thread-self/status")
-	if err != nil {
-		t.Skip(err)
-	}
-	found := regexp.MustCompile(`(?m)^CapPrm:\t([0-9a-f]{16})$`).FindSubmatch(status)
-	if found == nil {
-		t.Fatalf("no CapPrm in %s", status)
-	}
-	set, err := strconv.ParseUint(string(found[1]), 16, 64)
-	must.OK(t, err)
-	for c := range uintptr(64) {
-		if got, want := Permitted(c), set>>c&1 == 1; got != want {
-			t.Errorf("Permitted(%d) = %t, want %t", c, got, want)
-		}
 	}
 }
 

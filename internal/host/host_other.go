@@ -11,14 +11,8 @@ func Memory() (uint64, error) { return 0, ErrUnknown }
 // DiskFree returns [ErrUnknown].
 func DiskFree(string) (bytes uint64, percent int, err error) { return 0, 0, ErrUnknown }
 
-// BindLowPorts has no meaning here.
-const BindLowPorts = 0
-
-// Permitted returns false.
-func Permitted(uintptr) bool { return false }
-
 // DropCapabilities does nothing, because capabilities are specific to Linux.
-func DropCapabilities(_, _ []uintptr) error { return nil }
+func DropCapabilities() error { return nil }
 
 // Writable checks nothing and returns nil.
 func Writable(string) error { return nil }

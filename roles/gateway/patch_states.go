@@ -60,7 +60,7 @@ func (l *lending) freeStraps() (out []health.PatchState) {
 	}
 	waiting := intake.PatchStatus{State: intake.Waiting}.Summary()
 	for _, n := range slices.Sorted(maps.Keys(free)) {
-		out = append(out, health.PatchState{Patient: n.Label(), Patch: n.Label(), Strap: n, State: waiting, MadeUp: isSynthetic(free[n])})
+		out = append(out, health.PatchState{Patient: n.Label(), Patch: n.Label(), Strap: n, State: waiting, MadeUp: intake.IsSynthetic(free[n])})
 	}
 	return out
 }

@@ -34,7 +34,7 @@ func Command() *cobra.Command {
 				return n.Explain(fmt.Errorf("listen: %w", err))
 			}
 			// The port is bound, and nothing else needs a capability.
-			if err := host.DropCapabilities(nil, nil); err != nil {
+			if err := host.DropCapabilities(); err != nil {
 				n.Log.Warn("capabilities are kept", "err", err)
 			}
 			s, err := Open(n, vault, lis)

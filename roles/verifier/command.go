@@ -50,7 +50,7 @@ func runOnce(cmd *cobra.Command) error {
 		return n.Explain(fmt.Errorf("raft_listen: %w", err))
 	}
 	// The ports are bound, and nothing else needs a capability.
-	if err := host.DropCapabilities(nil, nil); err != nil {
+	if err := host.DropCapabilities(); err != nil {
 		n.Log.Warn("capabilities are kept", "err", err)
 	}
 	v, err := Open(n, api, raft)

@@ -10,7 +10,7 @@ import (
 	"statnet/lab/radio"
 )
 
-// TestAssignKeepsTheOtherLink gives a connected patch to another patient over raw HCI. The radio
+// TestAssignKeepsTheOtherLink gives a connected patch to another patient. The radio
 // child and the link of the other patch stay.
 func TestAssignKeepsTheOtherLink(t *testing.T) {
 	t.Parallel()

@@ -7,7 +7,7 @@ if [ $$ != 1 ]; then # all that follows ends with process 1 of its namespace
 		echo "The quickstart needs root, namespaces and control groups v2." >&2
 		exit 1
 	fi
-	"$(dirname "${BASH_SOURCE[0]}")/../need.sh" systemctl=systemd dbus-daemon=dbus sudo ip=iproute2 pgrep=procps jq
+	"$(dirname "${BASH_SOURCE[0]}")/../need.sh" systemctl=systemd dbus-daemon=dbus sudo ip=iproute2 pgrep=procps jq bluetoothctl=bluez
 	# The machines share this computer's files, and must not see a half-installed package. need.sh waits for this lock.
 	exec 9< "$(dirname "${BASH_SOURCE[0]}")/../need.sh"
 	flock --shared 9

@@ -53,8 +53,8 @@ var layers = []struct {
 
 	// The radio delivers bytes and times; other packages interpret them as heartbeats.
 	{"ecg/ble", nil},
-	{"ecg/ble/bluez", []string{"ecg/ble"}},
 	{"ecg/ble/hcidev", []string{"ecg/ble"}},
+	{"ecg/ble/bluez", []string{"ecg/ble", "ecg/ble/hcidev"}},
 	{"ecg/ble/radio", []string{"ecg/ble", "ecg/ble/bluez", "ecg/ble/hcidev"}},
 
 	// Sample sources and the scoring of detections need the definition of a beat.

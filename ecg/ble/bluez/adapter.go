@@ -11,6 +11,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -20,6 +21,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"statnet/ecg/ble"
+	"statnet/ecg/ble/hcidev"
 )
 
 const (
@@ -56,21 +58,22 @@ type State struct {
 	BlueZ    string // version, such as "5.66"; empty if main.conf overrides the device ID
 }
 
-// Open returns the adapter with a name or an address, or the lowest number for ble.FirstAdapter. It
-// changes nothing and never starts bluetoothd. The caller closes the adapter.
+// Open returns the adapter with a name or an address, or for ble.FirstAdapter the lowest number,
+// preferring adapters that rfkill does not block. It changes nothing and never starts bluetoothd.
+// The caller closes the adapter.
 func Open(ctx context.Context, adapter string) (*Adapter, error) {
 	b, err := connectBus(ctx)
 	if err != nil {
 		return nil, err
 	}
-	a, err := findAdapter(ctx, b, adapter)
+	a, err := findAdapter(ctx, b, adapter, hcidev.Device.Blocked)
 	if err != nil {
 		_ = b.Close()
 	}
 	return a, err
 }
 
-func findAdapter(ctx context.Context, b bus, adapter string) (*Adapter, error) {
+func findAdapter(ctx context.Context, b bus, adapter string, isBlocked func(hcidev.Device) bool) (*Adapter, error) {
 	a := &Adapter{Number: -1, bus: b, store: "/var/lib/bluetooth", dial: dialChannel}
 	all, err := a.listObjects(ctx)
 	if err != nil {
@@ -78,6 +81,12 @@ func findAdapter(ctx context.Context, b bus, adapter string) (*Adapter, error) {
 	}
 	if address, err := ble.ParseAddress(adapter); err == nil {
 		adapter = address.String()
+	}
+	rank := func(number int) int {
+		if isBlocked(hcidev.Device(number)) {
+			return number + math.MaxUint8 + 1
+		}
+		return number
 	}
 	var present []string
 	for path, o := range all {
@@ -88,7 +97,7 @@ func findAdapter(ctx context.Context, b bus, adapter string) (*Adapter, error) {
 			continue
 		}
 		present = append(present, fmt.Sprintf("%s (%s)", address, name))
-		if (adapter == ble.FirstAdapter || adapter == name || adapter == address.String()) && (a.Number < 0 || number < a.Number) {
+		if (adapter == ble.FirstAdapter || adapter == name || adapter == address.String()) && (a.Number < 0 || rank(number) < rank(a.Number)) {
 			a.Number, a.Address, a.path = number, address, path
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"statnet/ecg/ble"
+	"statnet/ecg/ble/hcidev"
+	"statnet/test/must"
 )
 
 func TestOpenWithoutDBus(t *testing.T) {
@@ -23,12 +25,12 @@ func TestFindAdapter(t *testing.T) {
 	d, a := newDaemon(t)
 	d.more = objects{"/org/bluez/hci12": {adapterInterface: variants(map[string]any{"Address": "00:AA:01:00:00:12"})}}
 	for n, want := range map[string]int{ble.FirstAdapter: 0, "hci0": 0, "hci12": 12, "00-AA-01-00-00-12": 12} {
-		if got, err := findAdapter(t.Context(), d, n); err != nil || got.Number != want {
+		if got, err := findAdapter(t.Context(), d, n, blocked()); err != nil || got.Number != want {
 			t.Errorf("adapter %q = %+v, %v, want hci%d", n, got, err, want)
 		}
 	}
 	for _, absent := range []string{"hci1", "00:aa:01:00:00:13"} {
-		if _, err := findAdapter(t.Context(), d, absent); !errors.Is(err, ErrNoAdapter) {
+		if _, err := findAdapter(t.Context(), d, absent, blocked()); !errors.Is(err, ErrNoAdapter) {
 			t.Errorf("adapter %s: %v, want %v", absent, err, ErrNoAdapter)
 		}
 	}
@@ -46,6 +48,24 @@ func TestFindAdapter(t *testing.T) {
 	d.before["GetManagedObjects"] = refuse("org.freedesktop.DBus.Error.NameHasNoOwner")
 	if _, err := a.State(t.Context()); !errors.Is(err, ErrNoDaemon) {
 		t.Errorf("State without bluetoothd = %v", err)
+	}
+}
+
+func TestTheFirstAdapterIsNotABlockedOne(t *testing.T) {
+	d, _ := newDaemon(t)
+	d.more = objects{"/org/bluez/hci12": {adapterInterface: variants(map[string]any{"Address": "00:AA:01:00:00:12"})}}
+	for _, tt := range []struct {
+		adapter string
+		blocked []hcidev.Device
+		want    int
+	}{
+		{ble.FirstAdapter, []hcidev.Device{0}, 12},
+		{ble.FirstAdapter, []hcidev.Device{0, 12}, 0},
+		{"hci0", []hcidev.Device{0}, 0},
+	} {
+		got, err := findAdapter(t.Context(), d, tt.adapter, blocked(tt.blocked...))
+		must.OK(t, err)
+		must.Equal(t, got.Number, tt.want)
 	}
 }
 

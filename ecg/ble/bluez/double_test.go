@@ -12,6 +12,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"statnet/ecg/ble"
+	"statnet/ecg/ble/hcidev"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -48,10 +49,15 @@ func newDaemon(t *testing.T) (*daemon, *Adapter) {
 	t.Helper()
 	d := &daemon{t: t, store: t.TempDir(), inRange: true, info: keyFile(2, 16), before: map[string]func(context.Context) error{},
 		adapter: map[string]any{"Address": "00:AA:01:00:00:00", "Powered": true, "Pairable": true, "Modalias": "usb:v1D6Bp0246d0542"}}
-	a, err := findAdapter(t.Context(), d, "hci0")
+	a, err := findAdapter(t.Context(), d, "hci0", blocked())
 	must.OK(t, err)
 	a.store, a.dial = d.store, d.dial
 	return d, a
+}
+
+// blocked returns a function that reports these adapters as blocked by rfkill.
+func blocked(adapters ...hcidev.Device) func(hcidev.Device) bool {
+	return func(d hcidev.Device) bool { return slices.Contains(adapters, d) }
 }
 
 func variants(values map[string]any) properties {

@@ -58,3 +58,16 @@ func (l *link) find(u *ble.UUID) (*goble.Characteristic, error) {
 	}
 	return l.chars[i], nil
 }
+
+// expandUUID converts the library's UUID to a [ble.UUID].
+func expandUUID(u goble.UUID) (ble.UUID, bool) {
+	switch len(u) {
+	case 2:
+		return ble.Short(uint16(u[1])<<8 | uint16(u[0])), true
+	case 16:
+		b := slices.Clone(u)
+		slices.Reverse(b)
+		return ble.UUID(b), true
+	}
+	return ble.UUID{}, false
+}

@@ -25,7 +25,7 @@ func (r *reception) matchFormat(f ble.Frame, put func(store.PatientBatch) error)
 	if err := r.finish("format", func(b store.PatientBatch) error { committed = b.State; return put(b) }); err != nil {
 		return nil, err
 	}
-	state, err := readState(sourceRadio, committed)
+	state, err := readState(r.source.kind, committed)
 	if err != nil {
 		return nil, err
 	}

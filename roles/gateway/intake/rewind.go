@@ -1,13 +1,11 @@
 package intake
 
-import "statnet/config"
-
 // Rewound returns the state from which a source resumes at the start of epoch k, once the store has set its later rows aside.
 // It is nil for a patient without a source state. isDated is false if the source's times do not come from this
 // machine's clock, as those of a file, which may rightly lie in the future.
 func Rewound(state []byte, k int64) (rewound []byte, isDated bool) {
 	kind := kindOf(state)
-	if kind != sourceRadio && kind != config.SourceSynth {
+	if kind != sourceRadio && !isSyntheticKind(kind) {
 		return nil, len(state) == 0
 	}
 	was, _ := readState(kind, state) // an unreadable state starts afresh

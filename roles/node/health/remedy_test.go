@@ -9,6 +9,7 @@ import (
 
 	"statnet/chain"
 	"statnet/config"
+	"statnet/ecg/ble/bluez"
 	"statnet/roles/node/clock"
 	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
@@ -40,6 +41,13 @@ func TestTheRemedyOfADivergedVerifierIsThatOfDoctor(t *testing.T) {
 	onComputer := Cluster{wardDir: filepath.Join("ward", "cluster"), shared: []string{diverged.Path}}
 	must.Contains(t, onComputer.remedyFor(diverged), "statnet doctor --config ", filepath.Join("ward", "cluster", "v1", "node.yaml"))
 	must.Contains(t, new(Cluster).remedyFor(diverged), "on the machine of v1: sudo statnet doctor")
+}
+
+func TestTheRemedyOfAGatewayWithoutBluetoothdStartsIt(t *testing.T) {
+	n := Node{Path: "gateway/gw-1", Role: "gateway", Health: wire.HealthNoAdapter + ": " + bluez.ErrNoDaemon.Error()}
+	must.Contains(t, new(Cluster).remedyFor(n), "on the machine of gw-1: ", "10-raw-hci.conf", "enable --now bluetooth")
+	n.Health = wire.HealthNoAdapter + ": " + bluez.ErrNoAdapter.Error()
+	must.Contains(t, new(Cluster).remedyFor(n), "plug the adapter in")
 }
 
 var twoOfEachRole = []string{"verifier/v1", "verifier/v2", "server/s1", "server/s2", "gateway/gw-1", "gateway/gw-2"}

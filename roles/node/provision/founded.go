@@ -29,7 +29,7 @@ type Founded struct {
 // NodeFiles returns the files that complete the folder of a member, apart from its keys and
 // certificates. Every setting comes from this machine's copy of the ward.
 func (f Founded) NodeFiles(m config.Member) (map[string][]byte, error) {
-	spec := Spec{Ward: f.Ward, RadioStack: config.StackKernel, Validity: CertificateLife, Now: f.Created}.withDefaults()
+	spec := Spec{Ward: f.Ward, Validity: CertificateLife, Now: f.Created}.withDefaults()
 	n := spec.nodes(f.Cluster)[m.Path()]
 	n.CompleteAnswers = m.Role == config.RoleGateway
 	text := nodeYAML(n, f.Cluster.PatientsAt(m.ID))

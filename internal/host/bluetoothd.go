@@ -1,0 +1,33 @@
+package host
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+)
+
+// Before 0.12 a gateway could take its adapter by raw HCI. Its drop-in stops bluetoothd whenever the
+// gateway starts, and creates a directory that keeps bluetoothd from starting. The package removes
+// both, but they stay where only the program was replaced.
+const (
+	RawHCIDropIn = "/etc/systemd/system/statnet-gateway.service.d/10-raw-hci.conf"
+	rawHCILock   = "/run/statnet-radio"
+)
+
+// BlocksBluetoothd reports whether that drop-in or its directory may be present. root is where /etc
+// and /run are, and "" outside tests.
+func BlocksBluetoothd(root string) bool {
+	_, dropIn := os.Stat(root + RawHCIDropIn)
+	_, lock := os.Stat(root + rawHCILock)
+	return !errors.Is(dropIn, fs.ErrNotExist) || !errors.Is(lock, fs.ErrNotExist)
+}
+
+// BluetoothdRemedy returns the commands that start bluetoothd, now and at every boot. A running
+// gateway then connects by itself. The commands for a blocked machine also work on any other.
+func BluetoothdRemedy(isBlocked bool) string {
+	commands := "sudo apt install bluez && "
+	if isBlocked {
+		commands += "sudo rm -df " + RawHCIDropIn + " " + rawHCILock + " && sudo systemctl daemon-reload && "
+	}
+	return commands + "sudo systemctl unmask bluetooth && sudo systemctl enable --now bluetooth"
+}
