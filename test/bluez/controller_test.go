@@ -84,7 +84,7 @@ func (a *air) plug(t *testing.T, last byte) *controller {
 	t.Helper()
 	host, err := os.OpenFile("/dev/vhci", os.O_RDWR, 0)
 	check(t, err)
-	c := &controller{air: a, host: host, public: address{0, last, 0x53, 0, 0x5e, 0, 0}, links: map[uint16]*end{}}
+	c := &controller{air: a, host: host, public: publicAddress(last), links: map[uint16]*end{}}
 	_, err = host.Write([]byte{packetVendor, 0})
 	check(t, err)
 	created := make(chan struct{})
@@ -93,6 +93,8 @@ func (a *air) plug(t *testing.T, last byte) *controller {
 	a.locked(func() { a.controllers = append(a.controllers, c) })
 	return c
 }
+
+func publicAddress(last byte) address { return address{0, last, 0x53, 0, 0x5e, 0, 0} }
 
 // unplug removes the adapter. The kernel forgets its keys, and its peers run into their timeout.
 func (c *controller) unplug() {

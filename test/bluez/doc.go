@@ -16,8 +16,9 @@
 // The first checks in a packet capture that Secure Connections pairing and encryption precede any
 // notification. It also covers impostors, lost keys, changing private addresses, restarts, pairing
 // beside a streaming strap, legacy pairing, and the recovery from a hung controller, a killed
-// bluetoothd and a renumbered adapter. The second adds unpaired straps, an unplugged or blocked
-// adapter, failing resets, the upgrade of a gateway that used raw HCI, and a run on Debian 13.
+// bluetoothd and a renumbered adapter. It updates a gateway of 0.11 on raw HCI by the package, and by
+// a copy of the program with the commands that the gateway then prints. The second adds unpaired
+// straps, an unplugged or blocked adapter, failing resets, and a run on Debian 13.
 //
 // The host must run Debian, and needs neither KVM nor Bluetooth. run.sh installs QEMU if it is
 // missing, which needs root, and builds the guest from the host's Debian mirror in .cache/bluez. The
@@ -31,9 +32,9 @@
 //     it as encrypted, and they lose packets only when a strap leaves their range. The tests bring their
 //     own because BlueZ's btvirt 5.66 confuses the handles of a controller with two links.
 //   - The straps run BlueZ, not a manufacturer's firmware. They share the gateway's kernel and, except
-//     in the upgrade tests, its bluetoothd.
+//     before an update, its bluetoothd.
 //   - The guest is amd64 with Debian, not a Raspberry Pi, and its packages are unpacked without their
-//     installation scripts. In the upgrade test without BlueZ, dpkg, systemd and the system bus know no
-//     BlueZ, and the strap's bluetoothd runs on a private bus.
+//     installation scripts. It has no apt: a machine without BlueZ is one whose unit and D-Bus files
+//     are set aside, and "apt install bluez" puts them back.
 //   - The query runs on one server and one verifier, without proofs.
 package bluez

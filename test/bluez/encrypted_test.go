@@ -128,7 +128,7 @@ func (w *strapGateway) startGateway(t *testing.T) {
 	shell(t, "systemctl start statnet-gateway")
 	first.awaitEncryptedBeats(t)
 	w.epochEnd = time.Now().Add(30 * time.Second).Truncate(5 * time.Minute).Add(5 * time.Minute)
-	wantCapabilities(t, 0, "CapInh", "CapPrm", "CapEff", "CapBnd", "CapAmb")
+	wantNoCapabilities(t)
 	shell(t, "systemctl is-active bluetooth")
 }
 

@@ -70,20 +70,20 @@ func gatewayProcesses() (pids []int) {
 	return pids
 }
 
-// wantCapabilities compares capability sets of the gateway and of its radio child with a bit mask.
-func wantCapabilities(t *testing.T, want uint64, sets ...string) {
+// wantNoCapabilities checks that the gateway and its radio child are not root, and have no capability in any set.
+func wantNoCapabilities(t *testing.T) {
 	t.Helper()
 	pids := gatewayProcesses()
 	check(t, unless(len(pids) == 2, "the service has the processes %v, want a gateway and a radio child", pids))
 	for _, pid := range pids {
 		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 		check(t, err)
-		for _, set := range sets {
-			check(t, unless(strings.Contains(string(status), fmt.Sprintf("%s:\t%016x\n", set, want)), "want %s %x in:\n%s", set, want, status))
+		for _, set := range []string{"CapInh", "CapPrm", "CapEff", "CapBnd", "CapAmb"} {
+			check(t, unless(strings.Contains(string(status), set+":\t0000000000000000\n"), "want an empty %s in:\n%s", set, status))
 		}
 		check(t, unless(!strings.Contains(string(status), "Uid:\t0\t"), "process %d runs as root", pid))
 	}
-	t.Logf("processes %v are not root and have %s = %#x", pids, strings.Join(sets, ", "), want)
+	t.Logf("processes %v are not root and have no capabilities", pids)
 }
 
 // linkStatus is the running gateway's report on a patch.

@@ -104,6 +104,14 @@ func (m *machine) adapterIs(property string, want bool) error {
 	return unless(got.Value() == want, "%s of %s is %v, want %t", property, m.adapter.name(), got, want)
 }
 
+// block sets the adapter's rfkill soft block.
+func (c *controller) block(t *testing.T) {
+	t.Helper()
+	switches, err := filepath.Glob("/sys/class/bluetooth/" + c.name() + "/rfkill*/soft")
+	check(t, unless(len(switches) == 1, "%s has the switches %v: %v", c.name(), switches, err))
+	check(t, os.WriteFile(switches[0], []byte("1"), 0))
+}
+
 // execute runs a program and returns its standard output. The error quotes both outputs.
 func execute(command ...string) (stdout string, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)

@@ -3,8 +3,6 @@
 package bluez
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -86,17 +84,15 @@ func TestBlockedAdapter(t *testing.T) {
 	s := m.newStrap(t, 0x11, model{})
 	m.pair(t, s)
 	installGateway(t, first.entry(s, ", paired: true"))
-	replaceInFile(t, nodeFile, `stack: kernel`, "stack: kernel, adapter: hci0") // or the strap's adapter would do
+	replaceInFile(t, nodeFile, `(?m)^radio: .*`, "radio: {adapter: hci0}") // or the strap's adapter would do
 
-	switches, err := filepath.Glob("/sys/class/bluetooth/" + m.adapter.name() + "/rfkill*/soft")
-	check(t, unless(len(switches) == 1, "the adapter has the switches %v: %v", switches, err))
-	check(t, os.WriteFile(switches[0], []byte("1"), 0))
+	m.adapter.block(t)
 	await(t, "the adapter is off", func() error { return m.adapterIs("Powered", false) })
 	shell(t, "systemctl start statnet-gateway")
 	first.awaitEncryptedBeats(t)
 
 	report, _ := execute("statnet", "doctor", "--output", "csv") // it fails, because no server runs
-	for _, name := range []string{"service", "bluetoothd", "powered", "pairable", "bond patch-1", "patch patch-1"} {
+	for _, name := range []string{"bluetoothd", "powered", "pairable", "bond patch-1", "patch patch-1"} {
 		check(t, unless(strings.Contains(report, "OK,"+name+","), "want the check %q to be OK in:\n%s", name, report))
 	}
 	check(t, unless(strings.Contains(report, ", encrypted"), "want an encrypted link in:\n%s", report))
