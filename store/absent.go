@@ -91,7 +91,7 @@ type Loss struct {
 }
 
 // Loss returns the decision of [Store.DecideLoss]. decided is false while a newly created store has
-// none. A store that an earlier build created has lost nothing.
+// none. A store that 0.4 or earlier created has lost nothing.
 func (s *Store) Loss() (l Loss, decided bool, err error) {
 	err = s.view(func(tx *bolt.Tx) error {
 		l, decided, err = s.loss(tx, keyLoss)

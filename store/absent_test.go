@@ -59,7 +59,7 @@ func TestALossIsDecidedOnce(t *testing.T) {
 	s.restart(t)
 	expect(s, first, true)
 
-	s.restart(t, func(tx *bolt.Tx) error { return tx.Bucket([]byte("meta")).Delete([]byte("loss")) }) // as a released build creates it
+	s.restart(t, func(tx *bolt.Tx) error { return tx.Bucket([]byte("meta")).Delete([]byte("loss")) }) // as an earlier release creates it
 	must.OK(t, s.DecideLoss(first))
 	expect(s, store.Loss{}, true)
 }

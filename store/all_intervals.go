@@ -38,10 +38,10 @@ func (r *epochBuilder) allIntervals() stat.Moments {
 
 // allSums is a row of the bucket all: the prefix sums of all intervals.
 //
-// The bucket lacks the epochs that an older build has closed, and those of a deposit without it.
+// The bucket lacks the epochs that 0.10 or earlier has closed, and those of a deposit without it.
 // So each row also sums two ordinary counters over the epochs that it covers. A window is complete
 // if they have grown by as much as in the bucket sums. A missing or damaged row counts as zeros,
-// and fails that comparison, as does one that an older build has left behind in [Store.Rewind].
+// and fails that comparison, as does one that such a release has left behind in [Store.Rewind].
 type allSums struct {
 	stat.Moments
 	acceptedS2, rejected uint64

@@ -9,8 +9,8 @@ import (
 	"slices"
 )
 
-// An annex is a text of the caller's that precedes a dump. It is the padding of a part without rows, so a [Loader] of any
-// build skips it. No dump begins with such a part:
+// An annex is a text of the caller's that precedes a dump. It is the padding of a part without rows, so a [Loader]
+// skips it. No dump begins with such a part:
 //
 //	1 (4) · length of the padding (4) · an empty CBOR map · padding: text, zeros
 

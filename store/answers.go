@@ -87,7 +87,7 @@ func (s *Store) spend(tx *bolt.Tx, sp Spending) error {
 	return s.setSpent(tx, sp.Patient, sp.Day, total)
 }
 
-// budgetKey returns the key of a patient's budget for one day. Day 0 is the single row of builds
+// budgetKey returns the key of a patient's budget for one day. Day 0 is the single row of releases
 // that had no daily budgets.
 func budgetKey(patient string, day int64) []byte {
 	if day == 0 {

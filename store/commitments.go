@@ -23,7 +23,7 @@ type Commitment struct {
 	Value    []byte // the commitment itself
 	Proof    []byte // proves that Value follows from Previous; nil once its SAMPLE is accepted
 	End      Chain
-	Dead     bool // its SAMPLE, or one that it continues, was not accepted; written by earlier builds
+	Dead     bool // its SAMPLE, or one that it continues, was not accepted; written by earlier releases
 }
 
 // Commitment returns the patient's commitment of epoch k; ok is false if there

@@ -16,7 +16,7 @@ import (
 //	move the bucket to "erasing" ─▶ delete budgets ─▶ delete rows ─▶ zero free pages ─▶ remove the entry
 //
 // After the first one the patient's data can no longer be read. The entry in "erasing" lets a
-// later call finish an erasure that a crash interrupted. Older builds ignore that bucket.
+// later call finish an erasure that a crash interrupted.
 
 // Limits on the work in one transaction of an erasure.
 const (
@@ -101,7 +101,7 @@ func (s *Store) finishErasures(ctx context.Context) error {
 			return err
 		}
 	}
-	// Released builds erased by copying the store, and may have been interrupted.
+	// Release 0.3 erased by copying the store, and may have been interrupted.
 	if err := errors.Join(damaged, os.RemoveAll(s.path+".new"), s.zeroFreePages(ctx)); err != nil {
 		return err
 	}

@@ -73,7 +73,7 @@ func (s *Store) checkRoom(tx *bolt.Tx, n headroom) error {
 	return nil
 }
 
-// openFile opens the database. Released builds let a full store grow beyond the limit, mostly by
+// openFile opens the database. Earlier releases let a full store grow beyond the limit, mostly by
 // unused pages, so openFile truncates those and any system can then open the file. If the used
 // pages alone exceed the limit, it raises the limit enough for space to be freed, provided that
 // the system can open the file.

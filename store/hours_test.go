@@ -203,7 +203,7 @@ func TestFullStore(t *testing.T) {
 		t.Fatalf("%v after %d answers, want some, and a full store", err, answers)
 	}
 	for i, limit := range []int64{most / 2, most} { // the first limit is below the space in use
-		must.OK(t, errors.Join(s.Close(), os.Truncate(full, most+1<<20))) // as released builds let it grow
+		must.OK(t, errors.Join(s.Close(), os.Truncate(full, most+1<<20))) // as earlier releases let it grow
 		s, err = store.Open(full, store.Options{MaxSize: limit})
 		must.OK(t, err)
 		small("opening")

@@ -143,7 +143,7 @@ var (
 
 func (l *Loader) putRow(p patient, r row) error {
 	isKind := func(k kind) bool { return string(k.name) == r.Kind }
-	isTable := slices.ContainsFunc(dumpedTables, isKind) || l.countsAll && isKind(kindAll)
+	isTable := slices.ContainsFunc(dumpedTables, isKind) || isKind(kindAll)
 	switch {
 	case isKind(kindBudget):
 		return l.put(p.b.Tx().Bucket(kindBudget.name), r.Key, p.id, r)

@@ -23,7 +23,7 @@ type PatientMark struct {
 	Closed   int64    // the first open epoch
 	Pending  int64    // the first open epoch that has a beat, which the dump lacks; 0 if none has
 	Resets   uint64   // how often the recordings were deleted
-	Erased   int64    // see [Absent]; it shows a deletion by an earlier build
+	Erased   int64    // see [Absent]; it shows a deletion by an earlier release
 	Misdated int64    // when rows were last set aside
 	Head     uint32   // checksum of the rows that no epoch orders
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // Notes returns the notes of epoch k with their secret, from which the commitment's blinding
-// value is derived. ok is false if the epoch is open, was closed by an earlier build, or is past
+// value is derived. ok is false if the epoch is open, was closed by 0.2 or earlier, or is past
 // retention. The notes have the newest version that their analysis allows;
 // [strip.Opening.Version1] and [strip.Opening.Version2] convert them.
 func (s *Store) Notes(id string, k int64) (o strip.Opening, ok bool, err error) {
@@ -41,8 +41,7 @@ func (p patient) notes(k int64) (o strip.Opening, err error) {
 	return o, err
 }
 
-// notesRow reads the notes without their events. The row is always of version 1, so that an earlier
-// build can read it.
+// notesRow reads the notes without their events. The row is always of version 1.
 func (p patient) notesRow(k int64) (strip.Opening, error) {
 	row, err := p.table(kindNotes).get(timeKey(k))
 	if err != nil || row == nil {

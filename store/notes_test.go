@@ -74,7 +74,7 @@ func TestNotes(t *testing.T) {
 	}
 }
 
-// TestNotesOfAnEarlierBuild checks that epochs closed by an earlier build have no notes, and
+// TestNotesOfAnEarlierBuild checks that epochs closed by an earlier release have no notes, and
 // that its file stays usable.
 func TestNotesOfAnEarlierBuild(t *testing.T) {
 	s := open(t)
@@ -85,7 +85,7 @@ func TestNotesOfAnEarlierBuild(t *testing.T) {
 		return errors.Join(p.DeleteBucket([]byte("notes")), p.DeleteBucket([]byte("strips")))
 	})
 	if _, ok := notes(t, s, epoch0); ok {
-		t.Error("an epoch of an earlier build has notes")
+		t.Error("an epoch of an earlier release has notes")
 	}
 	add(t, s, paused(epoch0+1))
 	closeTo(t, s, epoch0+2)

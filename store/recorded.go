@@ -10,7 +10,7 @@ import (
 type Run struct{ From, To int64 }
 
 // indexStep bounds the rows of sums that one transaction adds to a patient's runs, so that a store
-// of an older build is indexed without holding up recording.
+// of 0.3 or earlier is indexed without holding up recording.
 const indexStep = 2048
 
 // Recorded returns the runs of closed epochs in [from, to) in which the patient has a beat in a
@@ -137,8 +137,8 @@ func appendRun(runs []Run, r Run) []Run {
 // scanRecorded finds the recorded epochs of [from, to) in at most limit rows of sums, and returns the
 // epoch at which it stopped.
 //
-// Sums that have gained an interval or a pause prove a beat in a good signal, even if an older build
-// has deleted the beats. An hour that an older build has thinned out counts as one epoch, because
+// Sums that have gained an interval or a pause prove a beat in a good signal, even if an earlier release
+// has deleted the beats. An hour that an earlier release has thinned out counts as one epoch, because
 // time without heartbeats must never count as recorded.
 func (p patient) scanRecorded(from, to int64, limit int) (runs []Run, next int64) {
 	before, beforeErr := p.sumsBefore(from)
@@ -165,7 +165,7 @@ func (p patient) scanRecorded(from, to int64, limit int) (runs []Run, next int64
 }
 
 // indexRecorded adds closed epochs to the patient's runs, and reports whether more are left. It
-// also catches up with epochs that an older build has closed.
+// also catches up with epochs that 0.3 or earlier has closed.
 func (p patient) indexRecorded() (more bool, err error) {
 	closed, closedErr := p.epochValue(kindClosed)
 	indexed, err := p.epochValue(kindIndexed)

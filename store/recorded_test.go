@@ -55,13 +55,13 @@ func recordedEpochs(t *testing.T, s *file, from, to int64) (epochs []int64) {
 	return epochs
 }
 
-// withoutRuns makes the file look as if an older build had written it.
+// withoutRuns makes the file look as if an earlier release had written it.
 func withoutRuns(tx *bolt.Tx) error {
 	b := bucketOf(tx, patient)
 	return errors.Join(b.DeleteBucket([]byte("runs")), b.Delete([]byte("indexed")))
 }
 
-// TestRecordedEpochsSurviveUpdateAndTidy follows a store from an older build through the update to the
+// TestRecordedEpochsSurviveUpdateAndTidy follows a store from an earlier release through the update to the
 // time when its beats are deleted and its sums are kept by the hour.
 func TestRecordedEpochsSurviveUpdateAndTidy(t *testing.T) {
 	const middle, end = firstHour + 20*288, firstHour + 21*288

@@ -26,7 +26,7 @@ func rhythmAt(t *testing.T, s *file, k int64, a, b int32) {
 	add(t, s, store.PatientBatch{Beats: beats, Segments: []store.Segment{{From: from, To: (k + 1) * epochUs}}})
 }
 
-// TestRhythmBesideThePrefixSums checks that epochs closed by an older build count as not
+// TestRhythmBesideThePrefixSums checks that epochs closed by an earlier release count as not
 // analysable, and that nothing else is lost.
 func TestRhythmBesideThePrefixSums(t *testing.T) {
 	s := open(t)
@@ -38,7 +38,7 @@ func TestRhythmBesideThePrefixSums(t *testing.T) {
 		t.Fatalf("%d epochs analysable, %d irregular; want 2 and 1", w.Analysable, w.Irregular)
 	}
 	before := window(t, s, k, k+2)
-	s.restart(t, func(tx *bolt.Tx) error { return bucketOf(tx, patient).DeleteBucket([]byte("rhythm")) }) // as an older build writes it
+	s.restart(t, func(tx *bolt.Tx) error { return bucketOf(tx, patient).DeleteBucket([]byte("rhythm")) }) // as an earlier release writes it
 	rhythmAt(t, s, k+2, 700, 900)
 	closeTo(t, s, k+3)
 	if w := window(t, s, k, k+3); w.Analysable != 1 || w.Irregular != 1 || w.N <= before.N {

@@ -16,10 +16,10 @@ type SampleStatus uint8
 const (
 	SampleProven   SampleStatus = iota // every patient's commitment is stored; nothing is sealed
 	SampleSealed                       // the record is signed; it may have been sent
-	SampleTaken                        // likewise; written by earlier builds
+	SampleTaken                        // likewise; written by earlier releases
 	SampleAccepted                     // a BATCH has accepted it
 	SampleRejected                     // verifiers refused it or an earlier one
-	SampleRefused                      // likewise; written by earlier builds
+	SampleRefused                      // likewise; written by earlier releases
 )
 
 // String names the status.

@@ -138,7 +138,7 @@ func TestARefusedSampleTakesWhatIsBehindIt(t *testing.T) {
 	}
 }
 
-// TestSamplesOfEarlierBuilds covers states that earlier builds could leave: an undecided SAMPLE
+// TestSamplesOfEarlierBuilds covers states that earlier releases could leave: an undecided SAMPLE
 // before an accepted one, a dead commitment in either, and a commitment without a SAMPLE.
 func TestSamplesOfEarlierBuilds(t *testing.T) {
 	s := twoPatients(t)

@@ -24,8 +24,6 @@ type Store struct {
 	path string
 	max  int64 // bytes, 0 for no limit
 
-	countsAll bool // see [Options.CountAll]
-
 	writes  atomic.Uint64 // write transactions that have ended
 	readers atomic.Int64  // read transactions that are open or about to begin
 	erasing sync.Mutex    // one erasure at a time
@@ -37,7 +35,7 @@ type Store struct {
 //
 // Open does not check every row.
 func Open(path string, opt Options) (*Store, error) {
-	s := &Store{path: path, max: opt.MaxSize, countsAll: opt.CountAll}
+	s := &Store{path: path, max: opt.MaxSize}
 	if s.max == 0 && strconv.IntSize == 32 {
 		s.max = maxSize32
 	}

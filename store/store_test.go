@@ -27,7 +27,7 @@ const (
 	patient = "p-0001"
 )
 
-var options = store.Options{Cluster: "ward.example/00", CountAll: true}
+var options = store.Options{Cluster: "ward.example/00"}
 
 // file is a store that a test can close, change and open again.
 type file struct {

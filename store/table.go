@@ -21,7 +21,7 @@ type table struct {
 	b       *bolt.Bucket
 }
 
-// empty reports whether the bucket is missing because an earlier build did not create it. Any
+// empty reports whether the bucket is missing because an earlier release did not create it. Any
 // other missing bucket is damage, which [disk.Guard] reports.
 func (t table) empty() bool { return t.b == nil && t.optional }
 

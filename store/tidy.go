@@ -11,7 +11,7 @@ import (
 
 const (
 	// packAfter is how long a beat keeps its own row. After that its epoch can no longer be
-	// committed, by this build or by one that predates packed hours.
+	// committed.
 	packAfter = 8 * 24 * time.Hour
 
 	// MinKeep is the shortest time for which beats can be kept.

@@ -49,7 +49,7 @@ type Options struct {
 	Cluster string // ledger origin: a new store is bound to it and an existing one must match; "" skips the check
 	MaxSize int64  // size limit in bytes; by default none on 64-bit systems and 1 GiB on 32-bit ones
 
-	// CountAll lets the store write the prefix sums of all intervals, when it closes epochs or loads a dump.
+	// CountAll has no effect: a store always writes the prefix sums of all intervals.
 	CountAll bool
 }
 

@@ -47,7 +47,7 @@ func (p patient) committed(from, to int64) ([]Run, error) {
 }
 
 // scanCommitted finds the accepted epochs of [from, to) in at most limit commitments. It returns the
-// epoch after the last decided one. An hour that an older build has thinned out counts as a whole.
+// epoch after the last decided one. An hour that an earlier release has thinned out counts as a whole.
 func (p patient) scanCommitted(from, to int64, limit int) (runs []Run, next int64, err error) {
 	thinned, err := p.epochValue(kindThinned)
 	if err != nil {

@@ -52,7 +52,7 @@ func TestUncommitted(t *testing.T) {
 	tidy(t, s, time.UnixMicro(first*epochUs).Add(100*oneDay), 3650*oneDay)
 	expect(0, 23, store.Run{0, 2}, store.Run{7, 8}, store.Run{10, 11}, store.Run{15, 16}, store.Run{22, 23})
 
-	// An older build has no index, and leaves one commitment of each hour.
+	// An earlier release has no index, and leaves one commitment of each hour.
 	s.restart(t, func(tx *bolt.Tx) error {
 		return errors.Join(bucketOf(tx, patient).DeleteBucket([]byte("accepted")), bucketOf(tx, patient).Delete([]byte("covered")))
 	})
