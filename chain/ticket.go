@@ -28,8 +28,8 @@ const (
 // a query only with a valid ticket.
 //
 // A QUERY may be larger than a ticket. The ticket then omits it, and its reader
-// takes the leaf from its own copy of the ledger. A larger ticket would make a
-// gateway of an older build drop its link to the server.
+// takes the leaf from its own copy of the ledger. A gateway drops its link to a
+// server that sends a larger ticket.
 type Ticket struct {
 	_       struct{} `cbor:",toarray"`
 	Version uint64   // Marshal sets it

@@ -150,29 +150,16 @@ func TestCutIsSignedWithoutCommitTimeout(t *testing.T) {
 	})
 }
 
-// TestOnlyALedgerWithBarriersHasTheLongCommitTimeout checks that an idle ledger rests, and that one
-// of an older protocol version still tells its followers of a commit soon.
+// TestOnlyALedgerWithBarriersHasTheLongCommitTimeout checks that an idle ledger rests, and that the
+// Raft of the upgrade to protocol version 5 still tells its followers of a commit soon.
 func TestOnlyALedgerWithBarriersHasTheLongCommitTimeout(t *testing.T) {
 	t.Parallel()
-	for protocol, want := range map[int]time.Duration{fsm.Version: defaultHeartbeat, fsm.TallyVersion: raft.DefaultConfig().CommitTimeout} {
+	for protocol, want := range map[int]time.Duration{fsm.Version: defaultHeartbeat, fsm.TallyVersion: defaultHeartbeat, fsm.BatchVersion: raft.DefaultConfig().CommitTimeout} {
 		h := newHarness(t, fsmtest.Options{Protocol: protocol}, looseState)
 		h.with("v1", func(n *Node) {
 			n.cfg.Heartbeat = defaultHeartbeat
 			must.Equal(t, n.raftConfig().CommitTimeout, want)
 		})
-	}
-}
-
-// TestNoBarrierUnderOlderProtocol checks that verifiers of an older build never receive a barrier.
-func TestNoBarrierUnderOlderProtocol(t *testing.T) {
-	t.Parallel()
-	h := started(t, fsmtest.Options{Protocol: fsm.TallyVersion}, nil)
-	h.cosigned(h.write("v1", 1) + 1)
-	h.cosigned(h.write("v1", 2) + 1)
-	for i := range h.lastIndex("v1") {
-		if h.entry("v1", i+1).Type == raft.LogBarrier {
-			t.Errorf("Raft entry %d is a barrier", i+1)
-		}
 	}
 }
 

@@ -186,11 +186,10 @@ func (s nodeSource) Consistency(_ context.Context, from, to uint64) ([][]byte, e
 	return s.h.node(s.id).Consistency(from, to)
 }
 
-// Feed behaves like an older verifier's, which sends no notes.
 func (s nodeSource) Feed(ctx context.Context, size uint64, got func(size uint64, note []byte) error) (err error) {
 	for err == nil {
 		if size, err = s.h.node(s.id).Wait(ctx, size); err == nil {
-			err = got(size, nil)
+			err = got(size, s.h.node(s.id).Checkpoint())
 		}
 	}
 	return err

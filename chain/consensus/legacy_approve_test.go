@@ -192,7 +192,7 @@ func TestTooFewToBegin(t *testing.T) {
 	})
 	for _, id := range []string{"v1", "v2", "v3"} {
 		n := h.node(id)
-		want := "rules 5 begin when 4 of 5 verifiers know them; no answer: v4, v5"
+		want := "rules 5 begin when 4 of 5 verifiers know them; too old or not running: v4, v5"
 		h.eventually(want, func() bool { return n.Status().UpgradeWait == want })
 		body, err := n.lastSignedBody()
 		must.OK(t, err)

@@ -20,25 +20,18 @@ const (
 	probeTimeout = time.Second
 )
 
-// Reasons why a verifier is not ready for the upgrade, as the status shows
-// them.
-const (
-	tooOld   = "too old"
-	noAnswer = "no answer"
-)
-
 // probeLoop periodically finds out which verifiers are ready for the upgrade:
 // those that complete this build's Raft handshake.
 func (n *Node) probeLoop(ctx context.Context) error {
 	for {
-		unaware := map[string][]string{}
+		var notReady []string
 		for _, v := range n.replica.ActiveRoster().Verifiers {
-			if why := n.probeVerifier(ctx, v); why != "" {
-				unaware[why] = append(unaware[why], v.ID)
+			if !n.isReady(ctx, v) {
+				notReady = append(notReady, v.ID)
 			}
 		}
 		n.upgrade.mu.Lock()
-		n.upgrade.notReady = unaware
+		n.upgrade.notReady = notReady
 		n.upgrade.mu.Unlock()
 		if !ledger.Wait(ctx, nil, time.After(probeEvery)) {
 			return nil
@@ -46,20 +39,17 @@ func (n *Node) probeLoop(ctx context.Context) error {
 	}
 }
 
-func (n *Node) probeVerifier(ctx context.Context, v record.GenesisVerifier) (why string) {
+func (n *Node) isReady(ctx context.Context, v record.GenesisVerifier) bool {
 	if v.ID == n.cfg.ID {
-		return ""
+		return true
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	if conn, err := n.cfg.Dial(ctx, v.Raft); err == nil {
+	conn, err := n.cfg.Dial(ctx, v.Raft)
+	if err == nil {
 		_ = conn.Close() // the handshake is all that was needed
-		return ""
 	}
-	if _, err := n.cfg.Peers.Root(ctx, v.ID, 1); err == nil {
-		return tooOld
-	}
-	return noAnswer
+	return err == nil
 }
 
 // reportUpgrade adds to the status of a running node what a pending upgrade
@@ -78,12 +68,7 @@ func (n *Node) upgradeProgress() string {
 		return fmt.Sprintf("rules %d begin when the verifiers of leaf %d have taken over: until then start the older build", fsm.TallyVersion, newest.Leaf)
 	}
 	text := fmt.Sprintf("rules %d begin when %d of %d verifiers know them", fsm.TallyVersion, list.Q, len(list.Verifiers))
-	for _, why := range []string{tooOld, noAnswer} {
-		if ids := n.notReady(why); ids != "" {
-			text += "; " + why + ": " + ids
-		}
-	}
-	return text
+	return text + n.describeNotReady("; ")
 }
 
 // errUpdating returns the error for calls that the node refuses while it awaits
@@ -92,21 +77,15 @@ func (n *Node) errUpdating() error {
 	return fmt.Errorf("%w: %s", chain.ErrUnavailable, n.updatingText())
 }
 
-func (n *Node) updatingText() string {
-	text, verb := chain.Updating, "runs"
-	if old := n.notReady(tooOld); old != "" {
-		if strings.Contains(old, ",") {
-			verb = "run"
-		}
-		text += fmt.Sprintf(": %s %s an older build", old, verb)
-	}
-	return text
-}
+func (n *Node) updatingText() string { return chain.Updating + n.describeNotReady(": ") }
 
-// notReady returns the comma-separated ids of the verifiers that are not ready
-// for the reason why.
-func (n *Node) notReady(why string) string {
+// describeNotReady returns the separator and a clause that names the verifiers that are not ready,
+// or "" if all are.
+func (n *Node) describeNotReady(separator string) string {
 	n.upgrade.mu.Lock()
 	defer n.upgrade.mu.Unlock()
-	return strings.Join(slices.Sorted(slices.Values(n.upgrade.notReady[why])), ", ")
+	if len(n.upgrade.notReady) == 0 {
+		return ""
+	}
+	return separator + "too old or not running: " + strings.Join(slices.Sorted(slices.Values(n.upgrade.notReady)), ", ")
 }

@@ -22,7 +22,7 @@ const maxStaged = 16
 
 // Approve signs a proposed upgrade to protocol version 5, an encoded
 // [record.RosterBody], if the proposed ledger includes everything that this
-// verifier ever signed. Older builds refuse to run from its directory
+// verifier ever signed. Releases 0.1 and 0.2 refuse to run from its directory
 // afterwards. from is the caller's id, which must be the Raft leader's.
 //
 // A body with size 0 asks what the verifier signed last. The result is then the

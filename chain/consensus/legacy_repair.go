@@ -21,8 +21,7 @@ type upgradeTraces struct {
 }
 
 // readUpgradeState determines whether the verifier has upgraded to protocol
-// version 5. One that still awaits the upgrade is repaired as an older build
-// would repair it.
+// version 5. One that still awaits the upgrade is repaired under its old version.
 func (r *repairer) readUpgradeState() error {
 	n := r.n
 	if !n.upgrade.legacyGenesis {

@@ -19,7 +19,7 @@ import (
 
 // A verifier of this build waits while its ledger has a protocol version before
 // 5. It serves reads, but does not vote, give clock readings or sign. Verifiers
-// of older builds continue for as long as they form a quorum. The waiting
+// of 0.1 and 0.2 continue for as long as they form a quorum. The waiting
 // verifiers run a separate Raft cluster for a single decision: which leaves the
 // upgraded ledger keeps.
 //
@@ -36,7 +36,7 @@ import (
 var ErrUpgraded = errors.New("ledger upgraded to protocol version 5: restart required")
 
 // errApproved is the divergence mark of a verifier that has approved the
-// upgrade. An older build displays it and neither votes nor signs from that
+// upgrade. A verifier of 0.2 or earlier displays it and neither votes nor signs from that
 // directory. The text is stored in ledger.db and matched at every start, so it
 // must not change.
 var errApproved = errors.New("this verifier has approved rules 5: install the newer statnet again")
@@ -58,8 +58,8 @@ type upgradeState struct {
 	sharedLeaves uint64         // least number of leaves it shares with ledger.db; guarded by replayMu
 
 	mu       sync.Mutex
-	offers   []upgradeOffer      // in Raft's order
-	notReady map[string][]string // ids of verifiers that are not ready, by the reason from probeVerifier
+	offers   []upgradeOffer // in Raft's order
+	notReady []string       // ids of the verifiers that are too old or not running
 }
 
 // initUpgrade records whether the ledger began before protocol version 5.
@@ -79,7 +79,7 @@ func (n *Node) upgradeLoops() []func(context.Context) error {
 }
 
 // isApprovalMark reports whether a divergence mark only records an approval of
-// the upgrade. Such a mark stops older builds, but not this one.
+// the upgrade. Such a mark does not stop this build.
 func (n *Node) isApprovalMark(mark []byte) bool {
 	return n.upgrade.legacyGenesis && bytes.Contains(mark, []byte(errApproved.Error()))
 }

@@ -16,8 +16,8 @@ import (
 )
 
 // TestUpdate installs the new build machine by machine. Until three of four run it, the older
-// builds go on. Then v4 gets its older build back, and is replaced. In the long form every order has
-// its turn.
+// builds go on. Then v4 is started with its older build by mistake, and is replaced.
+// In the long form every order has its turn.
 func TestUpdate(t *testing.T) {
 	t.Parallel()
 	orders := [][]string{{"v3", "v1", "v4", "v2"}}
@@ -39,9 +39,9 @@ func TestUpdate(t *testing.T) {
 			if _, err := new.Submit(t.Context(), u.audit("gateway/gw-1", 51)); !errors.Is(err, chain.ErrUnavailable) {
 				t.Errorf("a verifier that waits takes a record: %v", err)
 			}
-			want := fmt.Sprintf("rules 5 begin when 3 of 4 verifiers know them; too old: %s", strings.Join(slices.Sorted(slices.Values(order[1:])), ", "))
+			want := fmt.Sprintf("rules 5 begin when 3 of 4 verifiers know them; too old or not running: %s", strings.Join(slices.Sorted(slices.Values(order[1:])), ", "))
 			u.eventually(want, func() bool { return new.Status().UpgradeWait == want })
-			want = fmt.Sprintf("the network is being updated: %s run an older build", strings.Join(slices.Sorted(slices.Values(order[1:])), ", "))
+			want = fmt.Sprintf("the network is being updated: too old or not running: %s", strings.Join(slices.Sorted(slices.Values(order[1:])), ", "))
 			if _, err := new.Submit(t.Context(), u.audit("gateway/gw-1", 51)); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("who asks it hears %v, want %q", err, want)
 			}

@@ -40,7 +40,7 @@ func (f Format) Encode(c Course, epochs int, ecg bool) ([]byte, error) {
 	}
 	size := f.Size(epochs, ecg)
 	for _, s := range c.Strips {
-		// Only data stored by an earlier build can have oversized strips or omitted notes.
+		// Only data stored by an earlier release can have oversized strips or omitted notes.
 		if i := c.pointOf(s); len(b)+2+len(s) <= size && (i < 0 || !points[i].omitted) {
 			b = append(binary.BigEndian.AppendUint16(b, uint16(len(s))), s...)
 		}

@@ -15,7 +15,7 @@ func varianceOf(q *record.Query, all bool) *record.Query {
 	return q
 }
 
-// Statnet 0.10 refuses the parameter as malformed, and verifiers of both builds must agree.
+// Statnet 0.10 refused the parameter as malformed, and a replay must agree.
 func TestProtocol7RefusesAllIntervals(t *testing.T) {
 	l := fsmtest.Keyed(t, fsmtest.Options{Protocol: 7, Statistics: "variance, rmssd"})
 	refused(t, l, "querier/dr-a", varianceOf(l.QueryRecord(), true), fsm.Malformed, "")

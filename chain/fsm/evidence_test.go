@@ -214,8 +214,8 @@ func TestAGatewayIsSuspendedBeyondTheEvidenceLimit(t *testing.T) {
 	refused(t, l, "verifier/v3", second, fsm.Late, "")
 }
 
-// TestTheEvidenceLimitOfProtocol5 checks that version 5 has no exception to the limit, because its
-// released builds must reach the same state.
+// TestTheEvidenceLimitOfProtocol5 checks that version 5 has no exception to the limit, because a
+// replay must reach the state that 0.3 has reached.
 func TestTheEvidenceLimitOfProtocol5(t *testing.T) {
 	l := ledgerOf(t, fsmtest.Options{Protocol: fsm.TallyVersion})
 	fillEvidence(t, l, "verifier/v2")

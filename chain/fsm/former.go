@@ -14,7 +14,7 @@ import (
 func (s *State) checkFormerPatients(next *settings) error {
 	for _, querier := range sortedKeys(next.grants) {
 		for _, g := range next.grants[querier] {
-			if g.Former != nil && !s.Has(FormerPatients) { // an older build refuses even the key with an empty list
+			if g.Former != nil && !s.Has(FormerPatients) { // an older version refuses even the key with an empty list
 				return refuse(Unsupported, "POLICY: former patients need protocol version %d", FormerPatients.Since())
 			}
 			for _, f := range g.Former {

@@ -101,7 +101,7 @@ func effects(s *fsm.State) string {
 		if q == nil {
 			continue
 		}
-		fmt.Fprintf(&b, "question of leaf %d: %s, ends at leaf %d\n", leaf, q.Outcome, q.CloseLeaf) // as released builds wrote it
+		fmt.Fprintf(&b, "question of leaf %d: %s, ends at leaf %d\n", leaf, q.Outcome, q.CloseLeaf) // as earlier releases wrote it
 		if !q.Released() {
 			fmt.Fprintln(&b, "\tits answer counts as unknown")
 			continue

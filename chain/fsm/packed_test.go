@@ -108,8 +108,8 @@ func TestAPackedTrendIsClosedAndCountsAsARepeat(t *testing.T) {
 	refused(t, l.Ledger, fsmtest.Doctor, trendOf(l, window, "p-0001"), fsm.PolicyRule, "P6")
 }
 
-// TestSnapshotFormats guards both directions. A build that reads only format 4 would drop the packed trends and
-// diverge. Without format 4, an update would apply every leaf again.
+// TestSnapshotFormats checks that format 5 is written, and that format 4 is still read. Without
+// format 4, an update would apply every leaf again.
 func TestSnapshotFormats(t *testing.T) {
 	l, _ := watched(t, 2)
 	var stored struct {

@@ -72,7 +72,7 @@ func (s *State) CheckSample(leaf []byte, nowMS uint64, tip func(ChainID) Link) (
 
 // RecheckSample repeats [State.CheckSample], without the signature, for a SAMPLE that was pending
 // while the ledger grew. Before [BatchRefusals] it checks only that the SAMPLE continues its chains,
-// because verifiers of older builds approve a SAMPLE whose patient has left since it arrived.
+// because those versions accept a SAMPLE whose patient has left since it arrived.
 func (s *State) RecheckSample(gateway string, p *record.Sample, nowMS uint64, tip func(ChainID) Link) (*Sample, error) {
 	if !s.Has(BatchRefusals) {
 		return s.withProofBases(gateway, p, tip)

@@ -13,7 +13,6 @@ import (
 
 // The epoch proofs are one blob: epochsMagic, and a CBOR sequence with a path for each pair of commitments
 // that the accepted answers open, in their order. It has no path if the querier could not collect them.
-// Released builds ignore a blob that no record names.
 const epochsMagic = "statnet/epochs/v1\x00"
 
 // path leads from an opened Start to its End.

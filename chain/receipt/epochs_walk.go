@@ -11,7 +11,7 @@ import (
 
 // The limits of one audit. Commitments after the window count towards neither. Tests lower them.
 var (
-	maxSteps     = 250_000 // released builds refuse a blob over maxMember
+	maxSteps     = 250_000 // a receipt has no blob over maxMember
 	maxListBytes = 256 << 20
 )
 

@@ -13,7 +13,6 @@ import (
 // index stores them so that disclosure control can count epochs without reading every commitment.
 type run struct {
 	from, to uint32 // epochs, half open
-	before   uint32 // the patient's recorded epochs before it; only older builds read this
 	begun    uint32 // first epoch since the patient's chain was reset
 	first    uint64 // leaf of that reset, as in fsm.Link
 }
@@ -25,7 +24,7 @@ const (
 
 func (r run) put(tx transaction, p record.Pseudonym) error {
 	v := binary.BigEndian.AppendUint32(nil, r.to)
-	v = binary.BigEndian.AppendUint32(v, r.before)
+	v = binary.BigEndian.AppendUint32(v, 0) // unused; earlier releases stored a count here
 	v = binary.BigEndian.AppendUint32(v, r.begun)
 	return put(tx, bucketRun, epochKey(p[:], uint64(r.from)), binary.BigEndian.AppendUint64(v, r.first))
 }
@@ -35,7 +34,7 @@ func readRun(tx transaction, k, v []byte) (r run, err error) {
 		return r, tx.db.Fail("run of %d bytes", len(v))
 	}
 	u := binary.BigEndian.Uint32
-	return run{from: u(k[len(k)-4:]), to: u(v), before: u(v[4:]), begun: u(v[8:]), first: binary.BigEndian.Uint64(v[12:])}, nil
+	return run{from: u(k[len(k)-4:]), to: u(v), begun: u(v[8:]), first: binary.BigEndian.Uint64(v[12:])}, nil
 }
 
 // appendEpoch adds an epoch to a patient's runs. It must be later than the others of its stay, but
@@ -47,7 +46,6 @@ func appendEpoch(tx transaction, p record.Pseudonym, epoch uint32, first uint64)
 		if err != nil || epoch < last.to {
 			return err
 		}
-		next.before = last.before + last.to - last.from
 		if last.first == first {
 			next.begun = last.begun
 		}
@@ -84,7 +82,7 @@ func countLink(tx transaction, k, v []byte) error {
 	return appendEpoch(tx, record.Pseudonym(k), binary.BigEndian.Uint32(k[16:]), binary.BigEndian.Uint64(v[2:]))
 }
 
-// ensureRuns builds the runs of a file that an older build wrote without them.
+// ensureRuns builds the runs of a file that 0.2 or earlier wrote without them.
 func ensureRuns(tx transaction) error {
 	if k, _ := tx.bucket(bucketRun).Cursor().Last(); k != nil {
 		return nil
@@ -111,7 +109,7 @@ func (x *Index) Recorded(chain fsm.ChainID, window record.Span, leaf uint64) (ru
 			in := known.Intersect(record.Span{From: uint64(r.from), To: uint64(r.to)})
 			switch n := len(runs); {
 			case in.Empty():
-			case n > 0 && in.From < runs[n-1].To: // a single verifier of an older build could accept a SAMPLE twice
+			case n > 0 && in.From < runs[n-1].To: // a single verifier of an earlier release could accept a SAMPLE twice
 				runs[n-1].To = max(runs[n-1].To, in.To)
 			default:
 				runs = append(runs, in)

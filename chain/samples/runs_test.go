@@ -75,7 +75,7 @@ func TestRecordedEpochs(t *testing.T) {
 	}
 	must.OK(t, err)
 	x = open(t, path)
-	check("of an older build", last)
+	check("of an earlier release", last)
 	must.OK(t, x.RollBack((first+50)*10))
 	check("with the newest forgotten", first+51)
 }
