@@ -41,6 +41,9 @@ type Options struct {
 	// needs a few seconds.
 	Timeout time.Duration
 
+	// Protocol is the version that GENESIS names; default the newest.
+	Protocol uint64
+
 	// Proofs are the test keys of a cluster with proofs; the zero value is one
 	// without.
 	Proofs provision.Proofs
@@ -150,6 +153,9 @@ func write(t testing.TB, opt Options, end time.Time) *Net {
 	n.Cluster = n.written.Cluster
 	for _, node := range n.written.Nodes {
 		n.members[node.ID] = &member{Node: node, log: &testkit.Log{}, double: opt.Doubles[node.ID]}
+	}
+	if opt.Protocol != 0 {
+		n.beginWith(opt.Protocol)
 	}
 	return n
 }
