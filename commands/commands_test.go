@@ -48,8 +48,8 @@ func TestWrongUse(t *testing.T) {
 		{"version --colour", "unknown flag: --colour", "statnet version --help"},
 		{"query --windows 1h", "unknown flag: --windows; did you mean --window?", "statnet query --help"},
 		{"query --win 1h", "unknown flag: --win; did you mean --window?", "statnet query --help"},
-		{"roster propose --rule 6", "unknown flag: --rule", "statnet roster propose --help"}, // --rules is hidden
-		{"query --wi 1h", "unknown flag: --wi", "statnet query --help"},                      // too short to guess
+		{"dashboard --des", "unknown flag: --des", "statnet dashboard --help"}, // --desk is hidden
+		{"query --wi 1h", "unknown flag: --wi", "statnet query --help"},        // too short to guess
 		{"query --min-cohort -1", "--min-cohort -1: must be a whole number from 0 on, e.g. 3", "statnet query --help"},
 		{"query --quantile half", "--quantile half: must be a number, e.g. 0.9", "statnet query --help"},
 		{"version --quiet=maybe", "--quiet maybe: must be true or false, e.g. true", "statnet version --help"},
@@ -140,7 +140,6 @@ func TestEveryCommandHasAGroup(t *testing.T) {
 func TestObsoleteItemsAreHiddenAndStillWork(t *testing.T) {
 	for _, tt := range []struct{ parent, hidden, shown, use, says string }{
 		{"ecg", "score", "synth", "score a b --window-ms 0", "--window-ms 0: must be above 0"},
-		{"roster propose", "--rules", "--reason", "--rules 6 --remove gateway/gw-1 --out x.json", "--rules: cannot be combined"},
 	} {
 		for _, args := range []string{tt.parent + " --help", cobra.ShellCompRequestCmd + " " + tt.parent + " " + tt.hidden[:1]} {
 			var out bytes.Buffer

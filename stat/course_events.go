@@ -11,8 +11,8 @@ import (
 const epochMicros = EpochSeconds * 1_000_000
 
 // FindEvents sets the events of a course over the window [from, to), with their totals, its AF and the time
-// that was not read. epochs are those given to [CourseOf]; without them, as for a result that an
-// older build stored, all events come from FiveMinutes and Pauses.
+// that was not read. epochs are those given to [CourseOf]; without them, as for a result that 0.3
+// or earlier stored, all events come from FiveMinutes and Pauses.
 func (c *PatientCourse) FindEvents(epochs []Epoch, from, to time.Time) {
 	c.Events, c.EventTotals, c.UnreadSeconds, c.AF = []Event{}, []EventTotal{}, 0, nil
 	if c.Missing != "" {

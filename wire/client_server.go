@@ -9,7 +9,7 @@ import (
 // ServerClient calls one server. Its errors are of type [*Error].
 type ServerClient struct{ node }
 
-// Deal sends the seed of a sub-key set. Since protocol version 6 the caller
+// Deal sends the seed of a sub-key set. The caller
 // encrypts it to the recipient. The call is never retried automatically.
 func (c *ServerClient) Deal(ctx context.Context, epoch uint64, set uint16, seed []byte) error {
 	_, err := serverDeal.invoke(ctx, c.node, &pb.DealRequest{Epoch: epoch, Set: uint32(set), Seed: seed})

@@ -11,7 +11,7 @@ import (
 	"statnet/wire/pb"
 )
 
-// FuzzCodec compares the codec with the library's, which released builds use.
+// FuzzCodec compares the codec with the library's.
 func FuzzCodec(f *testing.F) {
 	for _, seed := range []string{
 		"", "\x1a", "\x1a\x00", "\x1a\x02ab", "\x1a\x03ab", "\x1a\x82\x00ab", "\x18\x01a", // a blob that is empty, whole, cut, padded or a number

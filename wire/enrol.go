@@ -36,8 +36,8 @@ type EnrolRequest struct {
 	Proof     []byte
 	Exporter  []byte // TLS exporter value of the connection; computed locally, not sent
 
-	Join, JoinProof []byte // see VerifyJoin; empty from older builds
-	LedgerProtocol  uint64 // see PeerProtocol; 0 from builds before protocol version 8
+	Join, JoinProof []byte // see VerifyJoin; empty if the node only needs a new certificate
+	LedgerProtocol  uint64 // see PeerProtocol
 }
 
 // Enrolled is the issuer's response to an enrolment: what a node needs to

@@ -6,7 +6,7 @@ type History uint32
 
 // The values of [History]. They cross the wire, so they must not change.
 const (
-	HistoryUnknown  History = iota // the gateway is still importing, or its build does not report it
+	HistoryUnknown  History = iota // the gateway is still importing
 	HistoryProvable                // every heartbeat can still be proven
 	HistoryTooOld
 )

@@ -27,12 +27,12 @@ func TestImportReachesTheServer(t *testing.T) {
 	})
 }
 
-// TestImportIsReportedOnChangeOnly also checks that a server that takes no updates gets none.
+// TestImportIsReportedOnChangeOnly also checks that a gateway without an import sends nothing.
 func TestImportIsReportedOnChangeOnly(t *testing.T) {
 	for name, tt := range map[string]struct {
 		hello Import
 		want  int
-	}{"a current server": {Import{Running: true}, 2}, "an older server": {Import{}, 0}} {
+	}{"with an import": {Import{Running: true}, 2}, "without one": {Import{}, 0}} {
 		synctest.Test(t, func(t *testing.T) {
 			start := time.Now()
 			l := &Link{cfg: LinkConfig{Import: func() Import {
@@ -44,7 +44,7 @@ func TestImportIsReportedOnChangeOnly(t *testing.T) {
 			s := &session{out: make(chan *pb.AttachRequest, linkQueue), importing: tt.hello}
 			l.reportImport(testkit.Within(t, time.Hour), s)
 			if got := len(s.out); got != tt.want {
-				t.Errorf("%s got %d messages, want %d", name, got, tt.want)
+				t.Errorf("%s: %d messages, want %d", name, got, tt.want)
 			}
 		})
 	}

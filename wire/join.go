@@ -154,7 +154,7 @@ func proveJoin(t *pki.Token, exporter, join []byte) []byte {
 // VerifyJoin returns the node's join request after verifying its MAC under t. ok
 // is false if there is no valid request.
 func (n EnrolRequest) VerifyJoin(t *pki.Token) (j JoinRequest, ok bool, err error) {
-	if len(n.Join) == 0 { // sent by an older build
+	if len(n.Join) == 0 { // as from enroll --again
 		return j, false, nil
 	}
 	if !t.CheckSeal(n.JoinProof, n.Exporter, []byte(joinAsked), n.Join) {

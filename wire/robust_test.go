@@ -171,7 +171,7 @@ func TestRaftPort(t *testing.T) {
 	if err := echo(DialRaft(credentialsOf(t, "verifier/v2"), idsOf(nil), DialTCP)(ctx, address)); err == nil {
 		t.Error("an address outside the cluster file is dialled")
 	}
-	for _, protocol := range []string{pki.ProtocolGRPC, "statnet-raft/1"} { // the second is that of older builds
+	for _, protocol := range []string{pki.ProtocolGRPC, "statnet-raft/1"} { // the second is that of 0.1 and 0.2
 		d := tls.Dialer{Config: pki.ClientConfig(credentialsOf(t, "verifier/v2"), protocol, pki.Identity{Cluster: testCluster, Role: "verifier", ID: "v1"})}
 		if err := echo(d.DialContext(ctx, "tcp", address)); err == nil {
 			t.Errorf("who speaks %s may connect to the raft port", protocol)

@@ -10,9 +10,9 @@ import (
 )
 
 // A gateway tells the verifiers of a shared computer its time and its newest checkpoint, so that they notice a wrong
-// clock or an old copy of their disk. Both travel as headers, which older builds ignore.
+// clock or an old copy of their disk. Both travel as headers.
 const (
-	witnessAgent      = "statnet-witness/1" // in the user agent of builds that send them
+	witnessAgent      = "statnet-witness/1" // in the user agent; without it, a verifier of 0.11 takes the clock for right
 	witnessTimeHeader = "statnet-time"      // Unix milliseconds
 	witnessNoteHeader = "statnet-checkpoint-bin"
 
@@ -20,7 +20,7 @@ const (
 )
 
 // The beginnings of the health of a verifier that holds, which means that it takes no part in advancing the ledger.
-// The status command of other builds chooses its advice by them, so they must not change.
+// The status command of 0.11 chooses its advice by them, so they must not change.
 const (
 	HealthClockJumped = "holds, because its clock has jumped"
 	HealthOldCopy     = "holds, because its ledger is an old copy"
@@ -54,11 +54,6 @@ func WitnessFrom(ctx context.Context) (w Witness, ok bool) {
 		return w, false
 	}
 	return Witness{time.UnixMilli(ms), []byte(firstHeader(ctx, witnessNoteHeader))}, true
-}
-
-// PeerWitnesses reports whether the caller's build can show a [Witness].
-func PeerWitnesses(ctx context.Context) bool {
-	return strings.Contains(firstHeader(ctx, "user-agent"), witnessAgent)
 }
 
 func firstHeader(ctx context.Context, key string) string {

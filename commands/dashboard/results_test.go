@@ -99,7 +99,7 @@ func TestTheCacheIsBoundedAndForgetsErasedResults(t *testing.T) {
 	})
 }
 
-// TestAnOlderResultOpensAfterItWasOnlyListed stores its courses as objects, as released builds did.
+// TestAnOlderResultOpensAfterItWasOnlyListed stores its courses as objects, as earlier releases did.
 func TestAnOlderResultOpensAfterItWasOnlyListed(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)

@@ -78,7 +78,7 @@ func (r *reading) match(e stat.Event) (concerns, covers bool) {
 	return concerns, covers
 }
 
-// matchEpochs is match for a reading that an older build wrote. Epochs are too coarse to dismiss an
+// matchEpochs is match for a reading that 0.4 or earlier wrote. Epochs are too coarse to dismiss an
 // event, because a true one may share them with an artefact.
 func (r *reading) matchEpochs(e stat.Event) (concerns, covers bool) {
 	if r.Finding != findingKey(e.Topic()) {

@@ -151,8 +151,8 @@ backup restores that computer. Run statnet doctor with the damaged verifier's --
 	return cmd
 }
 
-// requestToken asks the issuer for a token. If no issuer responds, or one of an older build, it
-// creates the token locally, in the folder that an issuer with this --config reads.
+// requestToken asks the issuer for a token. If no issuer responds, it creates the token locally,
+// in the folder that an issuer with this --config reads.
 func requestToken(cmd *cobra.Command, n *node.Node, j wire.JoinRequest, life time.Duration) (*pki.Token, error) {
 	if err := issuer.CheckInvitation(n, j, life); err != nil {
 		return nil, err
@@ -344,8 +344,6 @@ func (o *Outcome) rows() cli.Rows {
 		case o.bringsPatients:
 			r.Notes = append(r.Notes, "add --doctor ID for each doctor who treats its patients; without it, no doctor may query them by name")
 		}
-	} else if o.Propose != "" {
-		r.Notes = append(r.Notes, "", "the node joins once operators have signed this (statnet roster approve):", "  "+o.Propose)
 	}
 	for _, m := range o.Missing {
 		r.Notes = append(r.Notes, "then "+m)

@@ -83,7 +83,10 @@ func enroll(ctx context.Context, r Request, keys *provision.NewKeys) (*Outcome, 
 		return nil, err
 	}
 	sent.RecordKey = config.Hex(keys.Record.Public())
-	filed := cmp.Or(got.Filed, &sent) // an issuer of an older build files nothing
+	filed := got.Filed
+	if filed == nil {
+		return nil, badResponseError(id, errors.New("the issuer has filed no request to join; install the newest statnet on its machine"))
+	}
 	if err := checkFiled(sent, *filed); err != nil {
 		return nil, badResponseError(id, err)
 	}
@@ -102,13 +105,11 @@ func enroll(ctx context.Context, r Request, keys *provision.NewKeys) (*Outcome, 
 		return nil, badResponseError(id, err)
 	}
 	out.RecordKey, out.Propose = keys.Record.PublicHex(), proposeCommandLine(r, keys, filed.Replaces)
-	if got.Filed != nil {
-		out.Fingerprint = filed.Fingerprint()
-		out.Approve = "sudo statnet roster approve " + id.ID + " --fingerprint " + out.Fingerprint + " --yes"
-		if len(filed.Patients) > 0 {
-			out.Approve += " " + officerKeyFlag
-			out.bringsPatients = true
-		}
+	out.Fingerprint = filed.Fingerprint()
+	out.Approve = "sudo statnet roster approve " + id.ID + " --fingerprint " + out.Fingerprint + " --yes"
+	if len(filed.Patients) > 0 {
+		out.Approve += " " + officerKeyFlag
+		out.bringsPatients = true
 	}
 	if issuer.Listens(id.Role) {
 		out.start = "statnet " + id.Role + " --config " + cli.QuotePath(out.Config)
@@ -136,7 +137,7 @@ func checkFiled(sent, filed wire.JoinRequest) error {
 	case sent.Fingerprint() != filed.Fingerprint():
 		return errors.New("the issuer has filed another name, key or address than this node sent")
 	case !issuer.MayJoin(filed):
-		return errors.New("the issuer is too old to replace a server")
+		return errors.New("the issuer has filed a server that replaces none")
 	}
 	return nil
 }

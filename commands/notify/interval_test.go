@@ -206,17 +206,6 @@ func TestAnInterimRoundWithoutQueriesDoesNotSayThatTheWatchWorks(t *testing.T) {
 	must.Equal(t, w.pings.got, []string{"01:03"})
 }
 
-// A build without interim rounds takes the last regular window for a clock that was set back, and judges it again.
-func TestAWindowThatIsJudgedAgainRepeatsNoNotice(t *testing.T) {
-	w := newInterimWard(t)
-	w.happens("p-0001", vf, "1:01", 0, minute, 0)
-	w.runUntil("2:14")
-	w.restartWith(roundEvery)
-	w.state.Round = time.Time{}
-	w.runUntil("3:00")
-	w.expect("01:08" + finding)
-}
-
 // The second notice is for a graver grade: a doctor may have dismissed the pause.
 func TestAPauseThatGrowsIntoAnAsystoleIsToldAsBoth(t *testing.T) {
 	for every, again := range map[time.Duration]string{roundEvery: "01:33", epoch: "01:23"} {

@@ -56,7 +56,7 @@ func connect(ctx context.Context, s *nodeconfig.Setup, command, id string, read 
 		return &localGateway{records: remote, PatientInfo: info, running: true, erase: remote.Erase, replace: remote.ReplaceDeposits, close: func() error { return nil }}, nil
 	case errors.Is(err, fs.ErrPermission):
 		return nil, &cli.Error{Code: cli.Usage, What: command + ": the gateway cannot be reached", Cause: err.Error(), Err: err, Next: "the same command with sudo"}
-	case !errors.Is(err, control.ErrNotRunning) && !errors.Is(err, control.ErrUnknown):
+	case !errors.Is(err, control.ErrNotRunning):
 		return nil, err
 	}
 	st, err := openStore(s, command)

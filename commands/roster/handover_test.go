@@ -13,7 +13,7 @@ import (
 )
 
 // TestASuccessorNeedsItsOwnAddressUnlessAQuorumStays replaces v2 by a join request, by a proposal,
-// and by a proposal that a build without the check has written.
+// and by a proposal that a release without the check has written.
 func TestASuccessorNeedsItsOwnAddressUnlessAQuorumStays(t *testing.T) {
 	for _, tt := range []struct {
 		name                    string

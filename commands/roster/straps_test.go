@@ -71,7 +71,7 @@ func (h *strapHome) mustRun(a amendment) *Outcome {
 	return out
 }
 
-// edit returns the preview of a document that `policy propose` or a released build could make, and puts it in force.
+// edit returns the preview of a document that `policy propose` or an earlier release could make, and puts it in force.
 func (h *strapHome) edit(change func(*config.Cluster)) []string {
 	h.t.Helper()
 	c, err := h.State.ClusterUnder(documentText(h.State.Cluster()))

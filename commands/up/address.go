@@ -45,7 +45,7 @@ func (w *ward) followHost(file string, c *console) (moved bool, err error) {
 	}
 	value := host
 	if host == w.Host {
-		value = "" // older builds reject the key
+		value = "" // the roster has this host
 	}
 	if err := w.setHost(value); err != nil {
 		return false, fmt.Errorf("move the ward to %s: %w", host, err)

@@ -23,7 +23,7 @@ const (
 	// sandboxDropIn exists while the ward has a backup. Its name sorts after common.conf, which it overrides.
 	sandboxDropIn = "with-backup.conf"
 
-	// bindMountDropIn is what earlier builds wrote instead. It names the backup, which systemd then mounts into the
+	// bindMountDropIn is what 0.6 wrote instead. It names the backup, which systemd then mounts into the
 	// sandbox. That mount outlives its disk, and the issuer cannot start while the NAS fails.
 	bindMountDropIn = "backup.conf"
 )

@@ -44,8 +44,8 @@ func (s *State) version() byte {
 	return stateVersion
 }
 
-// Marshal encodes the state in the oldest version that can hold it, so that older builds read it
-// if they can. The result is secret, because Rho opens the commitment.
+// Marshal encodes the state in the oldest version that can hold it. The result is secret, because
+// Rho opens the commitment.
 func (s State) Marshal() []byte {
 	appendix := s.appendix(s.version())
 	b := append(make([]byte, 0, StateSize+8*len(appendix)), s.version())

@@ -37,11 +37,7 @@ func (r Records) Erase(id string) (Erasure, error) {
 
 // ReplaceDeposits asks for deposits without the erased patients, and returns at once how far that is.
 func (r Records) ReplaceDeposits() (Replacement, error) {
-	replacement, err := control.Call[Replacement](r.ctx, r.dir, opDeposits, struct{}{})
-	if errors.Is(err, control.ErrUnknown) { // an earlier build still runs
-		return Replacement{IsNeedless: true, IsDone: true}, nil
-	}
-	return replacement, err
+	return control.Call[Replacement](r.ctx, r.dir, opDeposits, struct{}{})
 }
 
 // EachBeat is [store.Store.EachBeat].

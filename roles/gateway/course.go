@@ -75,7 +75,7 @@ func (g *Gateway) committedPoints(q *fsm.Query, x contribution) (points []course
 }
 
 // committedNotes returns the version of the notes that rho commits to, which depends on the protocol
-// version of that time. It returns none if a build without notes committed the epoch.
+// version of that time. It returns none if 0.2 or earlier committed the epoch.
 func committedNotes(o strip.Opening, rho [20]byte) strip.Opening {
 	for _, version := range []strip.Opening{o, o.Version2(), o.Version1()} {
 		if version.Rho() == rho {

@@ -15,7 +15,7 @@ type depositState struct {
 
 	// Made has each series that this store has begun, and the deposits that were acknowledged before it went on to the next.
 	Made map[uint64]uint64 `cbor:"Made"`
-	// Inherited is the last series before those, which an earlier build or the card before a restore has begun.
+	// Inherited is the last series before those, which 0.6 or the card before a restore has begun.
 	Inherited uint64 `cbor:"Inherited"`
 	// Left is the series on the disk before this one. It goes on if that disk returns.
 	Left seriesState `cbor:"Left"`

@@ -98,7 +98,7 @@ func (g *Gateway) addAbsent(o *omitted, proven bool) error {
 	if proven {
 		lost = append(lost, absent.Lost...)
 	}
-	if reset && absent.Erased == 0 && len(absent.Lost) == 0 { // an earlier build reset the chain, and left no mark
+	if reset && absent.Erased == 0 && len(absent.Lost) == 0 { // an earlier release reset the chain, and left no mark
 		lost = append(lost, store.Run{To: first})
 	}
 	o.add(record.CauseErased, spanOf(store.Run{To: min(absent.Erased, first)}))

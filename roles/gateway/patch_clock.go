@@ -28,7 +28,7 @@ func (g *Gateway) clockConflict() (clock.Conflict, bool) {
 const opFault = "fault"
 
 // ReadClockConflict reports whether the running gateway with this data_dir records nothing because its server has
-// another time. A gateway that does not answer, such as an older build, has none.
+// another time. A gateway that does not answer has none.
 func ReadClockConflict(ctx context.Context, dataDir string) (clock.Conflict, bool) {
 	fault, _ := control.Call[string](ctx, dataDir, opFault, struct{}{})
 	return clock.ParseConflict(fault)

@@ -437,7 +437,7 @@ func TestAnOfflineRestartRecordsTheReportedWearer(t *testing.T) {
 	})
 }
 
-// TestAStartRaisesNoFalseAlarm has a store of an earlier build, which has never noted that it caught up.
+// TestAStartRaisesNoFalseAlarm has a store of an earlier release, which has never noted that it caught up.
 func TestAStartRaisesNoFalseAlarm(t *testing.T) {
 	onStrapWard(t, func(t *testing.T, w *strapWard, g *strapGateway) {
 		w.fit(anna)

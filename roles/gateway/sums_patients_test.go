@@ -332,7 +332,7 @@ func TestThinningChangesNoPatientsFigure(t *testing.T) {
 	})
 }
 
-// An older build has left one row of the hour, which holds the bigeminy together with the noise.
+// An earlier release has left one row of the hour, which holds the bigeminy together with the noise.
 func TestAnHourThinnedByAnOlderBuildKeepsItsBigeminy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := studyOf(t, studyMode{}, fsm.Version, 4, mixedRecordings())

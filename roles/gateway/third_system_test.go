@@ -99,7 +99,6 @@ func TestNoEpochIsLostWhenTheKeysChangeToTheThirdSystem(t *testing.T) {
 func TestOldKeysKeepTheirEncodingsUnderVersion8(t *testing.T) {
 	restingUnder(t, 7, func(t *testing.T, w *gatewayUnderTest) {
 		w.accept(t, 2)
-		w.expectCourse(t, firstEpoch)
 		w.upgradeTo8()
 		w.accept(t, 1)
 		must.Equal(t, w.storedStates(t, 3)[2].All, zk.Moments{})

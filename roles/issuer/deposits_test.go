@@ -68,7 +68,10 @@ func TestOnlyTheRostersEnrolmentReachesItsDeposits(t *testing.T) {
 		must.HasSuffix(t, err.Error(), "docs/troubleshooting.md")
 	}
 
-	held, err := card.Dialer.Issuer("op-1").Deposits(ctx) // a gateway of d9791532 names no key
+	_, err := card.Dialer.Issuer("op-1").Deposits(ctx) // it names no key
+	must.Equal(t, wire.Code(err), wire.CodeUnknownSigner)
+
+	held, err := wardtest.Open(t, o.Written, "gw-1").Issuer().Deposits(ctx)
 	must.OK(t, err)
 	must.Equal(t, held, wire.Deposits{Series: 5, Count: 2})
 }

@@ -40,7 +40,7 @@ func (r Requests) put(j wire.JoinRequest) error {
 // get returns the stored request of a node, or an empty one.
 func (r Requests) get(node string) (wire.JoinRequest, error) {
 	text, err := os.ReadFile(r.file(node))
-	if errors.Is(err, fs.ErrNotExist) { // an older build created the token
+	if errors.Is(err, fs.ErrNotExist) { // as for a token of 0.2 or earlier
 		return wire.JoinRequest{Node: node}, nil
 	}
 	if err != nil {
@@ -108,8 +108,8 @@ func isFulfilled(s *fsm.State, j wire.JoinRequest) bool {
 }
 
 // buildJoinRequest combines what the operator specified for the token with the keys and addresses
-// that the node has authenticated. It returns nil if there is nothing to file: a verifier of an
-// older build sends too little, and a listed server only needs a certificate.
+// that the node has authenticated. It returns nil if there is nothing to file: a verifier or
+// server that sends no request only needs a new certificate.
 func (i *Issuer) buildJoinRequest(t *pki.Token, n wire.EnrolRequest) (*wire.JoinRequest, error) {
 	role := t.Identity.Role
 	sent, ok, err := n.VerifyJoin(t)
@@ -125,7 +125,7 @@ func (i *Issuer) buildJoinRequest(t *pki.Token, n wire.EnrolRequest) (*wire.Join
 		return nil, err
 	case !MayJoin(j):
 		return nil, wire.NewError(wire.CodeMalformed, "the token of %s names no server that it replaces", j.Node)
-	case len(j.RecordKey) > 0 && !slices.Equal(j.RecordKey, n.RecordKey): // older builds did not void tokens
+	case len(j.RecordKey) > 0 && !slices.Equal(j.RecordKey, n.RecordKey): // earlier releases did not void tokens
 		return nil, wire.NewError(wire.CodeNotAllowed, "%s has already enrolled with another token", j.Node)
 	}
 	j.RecordKey, j.TestKeys, j.Approvals = n.RecordKey, i.node.Config.Proofs.Insecure, nil

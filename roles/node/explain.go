@@ -38,7 +38,7 @@ func (n *Node) Explain(err error) error {
 			Next: n.Remedies().ForMissingData()}
 	case errors.Is(err, fsm.ErrNewer):
 		return &cli.Error{Code: cli.Usage, What: "this build of statnet is too old for the ledger", Cause: err.Error(), Err: err,
-			Next: "install the newest statnet on this machine; statnet status names every node that is too old"}
+			Next: "install the newest statnet on this machine"}
 	case errors.As(err, new(*disk.DamageError)), errors.Is(err, chain.ErrDiverged):
 		return n.explainFiles(what, err)
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.EROFS), errors.Is(err, syscall.ENOSPC):

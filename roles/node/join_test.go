@@ -141,6 +141,6 @@ func TestAReachWordsWhatTheVerifiersSay(t *testing.T) {
 	r := node.Reach{Refusals: 1, Unhealthy: []node.VerifierHealth{{ID: "v1", Health: "disk nearly full"}}}
 	must.Equal(t, r.Complaints(), []string{"v1: disk nearly full", "does not let this node in"})
 	must.Equal(t, r.UpdateNotice(), "")
-	r.Unhealthy = append(r.Unhealthy, node.VerifierHealth{ID: "v2", Health: chain.Updating + ": v3 runs an older build"})
-	must.Equal(t, r.UpdateNotice(), "the network is being updated: v3 runs an older build")
+	r.Unhealthy = append(r.Unhealthy, node.VerifierHealth{ID: "v2", Health: chain.Updating + ": too old or not running: v3"})
+	must.Equal(t, r.UpdateNotice(), "the network is being updated: too old or not running: v3")
 }

@@ -49,11 +49,11 @@ func (q *Querier) precedesCounting(rec *record.Query) (precedes bool) {
 }
 
 // briefProbe bounds the wait for verifiers' checkpoints in [Querier.catchUpForAll]. A cluster may await
-// its upgrade or its keys for weeks, during which an unresponsive verifier must not hold up queries.
+// new proof keys for weeks, during which an unresponsive verifier must not hold up queries.
 const briefProbe = 500 * time.Millisecond
 
 // catchUpForAll brings the local ledger copy up to date if that may give a draft all intervals, because
-// the copy may predate the upgrade or the new proof keys. It reports whether the ledger counts them.
+// the copy may predate the new proof keys. It reports whether the ledger counts them.
 func (q *Querier) catchUpForAll(ctx context.Context, draft Request) (countsAll bool) {
 	if draft.whyNotAll == "" {
 		return false

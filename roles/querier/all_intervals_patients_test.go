@@ -207,9 +207,9 @@ func (v oneSilentVerifier) Checkpoints(ctx context.Context) [][]byte {
 	return shown
 }
 
-func TestAwaitingTheUpgradeHardlyDelaysAQuery(t *testing.T) {
+func TestAwaitingNewProofKeysHardlyDelaysAQuery(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, q := fakeClusterOf(t, fsmtest.Keyed(t, fsmtest.Options{Protocol: 7, Statistics: "mean, variance"}))
+		w, q := fakeClusterOf(t, fsmtest.Keyed(t, fsmtest.Options{Proofs: true, ProofSystem: record.ProofRhythm, Statistics: "mean, variance"}))
 		w.CatchUp(t, q.Ledger)
 		q.Verifiers = oneSilentVerifier{w}
 		for statistic, want := range map[stat.Statistic]time.Duration{stat.Mean: 0, stat.Variance: briefProbe} {

@@ -6,7 +6,6 @@ import (
 
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
@@ -27,19 +26,6 @@ func varianceOfLastHour(q *Querier) Request {
 	ask := lastHour(q)
 	ask.Spec.Statistic = stat.Variance
 	return ask
-}
-
-func TestAVarianceUnderProtocol7HasNoNewFigures(t *testing.T) {
-	_, _, q := playedCluster(t, fsmtest.Options{Protocol: 7, Statistics: "variance, rmssd"})
-	a, err := q.Run(t.Context(), varianceOfLastHour(q))
-	must.OK(t, err)
-	must.Equal(t, string(a.Query.Record.Params), "v1 rr")
-	must.ContainsIf(t, printedAs(t, cli.JSON, q.output(a)), "all_intervals", false)
-	for _, format := range []cli.Format{cli.Table, cli.CSV, cli.JSON} {
-		text := printedAs(t, format, q.output(a))
-		must.Contains(t, text, "all intervals")
-		must.Contains(t, text, "the ledger awaits its upgrade")
-	}
 }
 
 // Default policies, "all statistics" in a grant and the dashboard's choices follow these lists.

@@ -107,7 +107,7 @@ func theQuery(t *testing.T, q *Querier) StoredQuery {
 func hexOf(id record.Hash) string { return fmt.Sprintf("%x", id) }
 
 // TestKeptFilesAreChecked covers a directory without a query, one with another query's record, and
-// a query of an older build without the requested window.
+// a query of an earlier release without the requested window.
 func TestKeptFilesAreChecked(t *testing.T) {
 	q := &Querier{Dir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
 	if kept, err := q.History(); err != nil || len(kept) != 0 {

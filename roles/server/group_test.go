@@ -181,10 +181,16 @@ func TestTheNextKeyIsMadeInTime(t *testing.T) {
 
 // TestDealt checks that a seed is accepted only from the dealer of a set, by its members, and once.
 func TestDealt(t *testing.T) {
-	w := newServerUnderTest(t, fsmtest.Options{Protocol: 5}) // server s2, key generation 1; seeds are not sealed
+	w := newServerUnderTest(t, fsmtest.Options{}) // server s2, key generation 1
 	size, err := w.HE.Size(he.KindSeed, 0)
 	must.OK(t, err)
 	set12, set13, set23 := uint16(0b011), uint16(0b101), uint16(0b110)
+	deal := func(from string, generation uint64, set uint16, seed []byte) error {
+		dealer, _ := w.ledger.Cluster.Server(from)
+		message, err := delivery{w.Origin, generation, he.Set(set), *dealer, w.ledger.Cluster.Servers[1]}.seal(fsmtest.Signer("server/"+from), seed)
+		must.OK(t, err)
+		return w.ReceiveSeed(from, generation, set, message)
+	}
 	for _, tt := range []struct {
 		name       string
 		from       string
@@ -204,14 +210,14 @@ func TestDealt(t *testing.T) {
 		{"generation far ahead", "s1", 3, set12, size, "the ledger is at 1"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			err := w.ReceiveSeed(tt.from, tt.generation, tt.set, make([]byte, tt.size))
+			err := deal(tt.from, tt.generation, tt.set, make([]byte, tt.size))
 			if got := err != nil; got != (tt.want != "") || got && !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("Dealt = %v, want %q", err, tt.want)
 			}
 		})
 	}
 	other := bytes.Repeat([]byte{1}, size)
-	must.OK(t, w.ReceiveSeed("s1", 2, set12, other))
+	must.OK(t, deal("s1", 2, set12, other))
 	if kept, _ := w.Vault.get(bucketSeed, setKey(2, he.Set(set12))); bytes.Equal(kept, other) {
 		t.Error("the second seed of a set replaced the first")
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // The operator certifies servers and can change their addresses, so TLS does not protect a seed from
-// the operator. Since protocol version 6 a seed is encrypted to the recipient's record key in the
+// the operator. So a seed is encrypted to the recipient's record key in the
 // ledger, and signed with the dealer's:
 //
 //	signature (64 bytes) ‖ pki.Seal(recipient's key, seed)

@@ -16,20 +16,17 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestSeedsAreSealedSinceProtocol6 checks that the holder of a server's certificate learns no seed.
-// Under protocol version 5 seeds are unsealed, as released builds expect.
-func TestSeedsAreSealedSinceProtocol6(t *testing.T) {
-	for protocol, wantBare := range map[int]bool{5: true, 6: false} {
-		w := newServerGroup(t, fsmtest.Options{Protocol: protocol})
-		w.makeKey(t, 12)
-		if _, ok := w.ledger.State.CurrentKey(); !ok {
-			t.Fatalf("rules %d: no key", protocol)
-		}
-		seed, err := w.servers[1].Vault.Seed(1, 0b011)
-		must.OK(t, err)
-		if bare := slices.ContainsFunc(w.dealt, func(sent []byte) bool { return bytes.Contains(sent, seed) }); bare != wantBare {
-			t.Errorf("rules %d: the seed was sent bare: %t, want %t", protocol, bare, wantBare)
-		}
+// TestSeedsAreSealed checks that the holder of a server's certificate learns no seed.
+func TestSeedsAreSealed(t *testing.T) {
+	w := newServerGroup(t, fsmtest.Options{})
+	w.makeKey(t, 12)
+	if _, ok := w.ledger.State.CurrentKey(); !ok || len(w.dealt) == 0 {
+		t.Fatalf("has a key: %t, after %d seeds; want both", ok, len(w.dealt))
+	}
+	seed, err := w.servers[1].Vault.Seed(1, 0b011)
+	must.OK(t, err)
+	if slices.ContainsFunc(w.dealt, func(sent []byte) bool { return bytes.Contains(sent, seed) }) {
+		t.Error("the seed was sent bare")
 	}
 }
 

@@ -15,8 +15,8 @@ import (
 	"statnet/test/must"
 )
 
-// fourPools stands for four verifiers with one ledger and separate pools. Three are a quorum. Like
-// those of older builds, they do not say which entry of a list they dispute.
+// fourPools stands for four verifiers with one ledger and separate pools. Three are a quorum. They do
+// not say which entry of a list they dispute.
 type fourPools [4]*verifierUnderTest
 
 // withFourPools runs a test in a synctest bubble, where no proposal times out.

@@ -121,7 +121,7 @@ func TestClusterKeepsTheAnswerOfAGatewayThatIsGone(t *testing.T) {
 	})
 }
 
-// TestClusterWithVerifiersThatCallNoGatewayGone covers verifiers of statnet 0.8 and restarted ones.
+// TestClusterWithVerifiersThatCallNoGatewayGone covers restarted verifiers.
 func TestClusterWithVerifiersThatCallNoGatewayGone(t *testing.T) {
 	for old, want := range map[int]delay{1: afterSeconds(6), 2: afterSeconds(66)} {
 		runCluster(t, fmt.Sprintf("%d of 4", old), fsmtest.Options{}, func(t *testing.T, c *cluster) {

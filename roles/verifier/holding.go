@@ -24,8 +24,6 @@ func (v *Verifier) noteWitness(ctx context.Context) {
 	}
 	if w, ok := wire.WitnessFrom(ctx); ok {
 		v.hold.Saw(peer.ID, w)
-	} else if !wire.PeerWitnesses(ctx) {
-		v.hold.SawOlderBuild(peer.ID)
 	}
 }
 

@@ -73,7 +73,7 @@ func TestCommitmentsOfOlderProtocol(t *testing.T) {
 // version.
 func TestWaitingVerifierSignsNothing(t *testing.T) {
 	b := batchBench(t)
-	b.Waits, b.ledger.says.Updating = true, "v3 runs an older build"
+	b.Waits, b.ledger.says.Updating = true, "too old or not running: v3"
 	for _, kind := range []record.Type{record.TypeBatch, record.TypeTally, record.TypeEnd} {
 		if _, err := b.approveRecord(t.Context(), "v2", kind, nil); wire.Code(err) != wire.CodeUnavailable {
 			t.Errorf("%s: %v, want %s", kind, err, wire.CodeUnavailable)

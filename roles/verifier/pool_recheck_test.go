@@ -40,7 +40,7 @@ func (b *verifierUnderTest) offer(t *testing.T, leaves ...[]byte) {
 	b.round(t)
 }
 
-// TestVersion6ChecksPatientsOnlyAtArrival checks what verifiers of older builds rely on: they refuse a
+// TestVersion6ChecksPatientsOnlyAtArrival checks that verifiers under version 6 refuse a
 // SAMPLE that arrives after a discharge, and propose one that arrived before it.
 func TestVersion6ChecksPatientsOnlyAtArrival(t *testing.T) {
 	b := batchBenchOf(t, beforeStays)

@@ -40,14 +40,15 @@ func TestStoredKeysStay(t *testing.T) {
 	})
 }
 
-// matchedTexts lists, by package, the texts that a released build has stored or looks for in a peer's
-// messages. Each is a whole literal that is declared at package level.
+// matchedTexts lists, by package, the texts that a release has stored, or that 0.11 looks for in a
+// peer's messages. Each is a whole literal that is declared at package level.
 var matchedTexts = map[string][]string{
 	"chain": {
 		"the network is being updated",
 		"disk nearly full",
 		"blob_quota used up", "blob_quota_low",
 		"copying the ledger from the other verifiers",
+		"the ledger waits for ", "diverged",
 	},
 	"chain/consensus": {
 		"this verifier has approved rules 5: install the newer statnet again",
@@ -77,7 +78,8 @@ var matchedTexts = map[string][]string{
 		"it belongs to another ward",
 		"it is truncated or altered",
 	},
-	"roles/node/clock": {"wrong clock", "out of touch with the ledger", ": it records nothing over Bluetooth, because its clock reads ", " and its server's "},
+	"roles/node/clock":    {"wrong clock", "out of touch with the ledger", ": it records nothing over Bluetooth, because its clock reads ", " and its server's "},
+	"roles/node/founding": {"waiting for ", ", and the cluster has started"},
 	"roles/node/health": {
 		"a second machine", "suspended", "in no answer: ", "no patch",
 		"connected", "down", "idle", "left out", "failed, tried again every minute",
@@ -86,7 +88,7 @@ var matchedTexts = map[string][]string{
 	"roles/gateway/intake": {"failed", "waiting", "running", "ended"},
 	"store":                {"store is damaged"},
 	"wire": {
-		"the node refused this node's certificate", "ok", "never", "rules", "rules_known", "rules_wait", "proof_keys",
+		"the node refused this node's certificate", "ok", "never", "rules", "rules_known", "rules_wait", "proof_keys", "proof_keys_of_one_computer",
 		"committed ", "member ", "suspended ", "rival ", "synthetic ", "unhealthy ",
 		"too old for the ledger", "too new for the ledger", "no verifier reached yet", "no Bluetooth adapter",
 		"holds, because its clock has jumped", "holds, because its ledger is an old copy",
@@ -147,14 +149,14 @@ func TestMatchedTextsStay(t *testing.T) {
 	for pkg, texts := range matchedTexts {
 		for _, text := range texts {
 			if !slices.Contains(literalsOf(pkg).declared, text) {
-				t.Errorf("package %s no longer declares %q, which released builds store or match", pkg, text)
+				t.Errorf("package %s no longer declares %q, which a release has stored or 0.11 matches", pkg, text)
 			}
 		}
 	}
 	for _, m := range matchedParts {
 		hasPart := func(text string) bool { return strings.Contains(text, m.part) }
 		if !slices.ContainsFunc(literalsOf(m.pkg).byName[m.declaration], hasPart) {
-			t.Errorf("%s in package %s no longer has %q, which released builds store or match", m.declaration, m.pkg, m.part)
+			t.Errorf("%s in package %s no longer has %q, which a release has stored or 0.11 matches", m.declaration, m.pkg, m.part)
 		}
 	}
 }

@@ -20,7 +20,7 @@ var (
 	// versionKeys are the keys under which nodes report a version in their status.
 	versionKeys = []string{"ProtocolActive", "ProtocolKnown"}
 	// versionCalls are the functions and methods that return a version.
-	versionCalls = []string{"ProtocolVersion", "Since", "PeerProtocol", "GetRules"}
+	versionCalls = []string{"ProtocolVersion", "Since", "PeerProtocol"}
 	// versionsOf lists, by package, the constants and fields whose names mean other things elsewhere.
 	versionsOf = map[string][]string{"fsm": {"Version", "TallyVersion", "BatchVersion", "version"}, "health": {"Newest"}}
 	// versionVariables are versions wherever they are declared as uint64.

@@ -16,13 +16,9 @@ import (
 // maxResponse bounds the response that Call decodes, in bytes.
 const maxResponse = 64 << 20
 
-var (
-	// ErrNotRunning means that no process listens in the directory. The gateway is stopped, is
-	// still opening its store, or runs a build without the socket.
-	ErrNotRunning = errors.New("no gateway listens on the control socket")
-	// ErrUnknown means that the running gateway's build does not have the operation.
-	ErrUnknown = errors.New("the running gateway does not know this operation: restart it after an update")
-)
+// ErrNotRunning means that no process listens in the directory. The gateway is stopped, or is still
+// opening its store.
+var ErrNotRunning = errors.New("no gateway listens on the control socket")
 
 // HandlerError is the error that the gateway's handler returned.
 type HandlerError struct{ Text string }
@@ -76,7 +72,7 @@ func exchange(ctx context.Context, dir, name string, request any, read func(io.R
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s: %w", name, ErrUnknown)
+		return fmt.Errorf("send %s to the gateway: got %s; restart the gateway if statnet was updated", name, response.Status)
 	}
 	if err := read(response.Body); err != nil {
 		return fmt.Errorf("read the gateway's response to %s: %w", name, err)

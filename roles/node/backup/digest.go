@@ -59,8 +59,8 @@ func parseDigestName(name string) (series, number uint64, d digest) {
 	return series, number, d
 }
 
-// An issuer of statnet 0.6 may replace a deposit, and would leave its digest. But it receives each deposit of changes in a
-// file with the guard's name, which it then renames. So the digests of a folder are valid only while its guard is intact.
+// An issuer of statnet 0.6 may have replaced a deposit, and left its digest. But it received each deposit of changes in a
+// file with the guard's name, which it then renamed. So the digests of a folder are valid only while its guard is intact.
 const (
 	guardFile = "incoming"
 	guardText = "statnet-digests 1\n"

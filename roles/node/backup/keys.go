@@ -22,7 +22,7 @@ import (
 // The copy is written first. If keys.age is still the one before, the issuer finishes the replacement.
 
 // ErrOtherKeys means that keys.age looks whole, but is not the archive that [Folder.WriteKeys] has written last. It may be
-// the newer one, as after a rollback, so the issuer leaves it.
+// the newer one, so the issuer leaves it.
 var ErrOtherKeys = errors.New("it is not the archive that statnet up has saved last")
 
 // ErrOtherPassphrase means that [Folder.WriteKeys] has left an archive that the given passphrase does not open.

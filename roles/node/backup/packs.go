@@ -15,7 +15,7 @@ import (
 // may have the pack did not answer, and the [Writer] asks again.
 
 // maxWithPacks bounds the leaves and lists of a file that takes a pack. The longest list of answers
-// makes a file as large, so it stays within maxFile, which released builds enforce.
+// makes a file as large, so it stays within maxFile, which a reader enforces.
 const maxWithPacks = fullFile + record.MaxReplies
 
 // pendingWait bounds the time in which one update asks for pending packs.

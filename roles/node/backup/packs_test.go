@@ -110,8 +110,8 @@ func TestTheBackupGetsPacksWhenTheirVerifierReturns(t *testing.T) {
 	}
 }
 
-func TestAPackLeavesAFileReadableForReleasedBuilds(t *testing.T) {
-	must.Equal(t, maxFile, 9_764_864) // their limit
+func TestAPackKeepsItsFileWithinTheLimit(t *testing.T) {
+	must.Equal(t, maxFile, 9_764_864) // statnet 0.11 reads no larger file
 	w := newPackedWard(t)
 	tooLarge, large := w.runPackedEpoch(), w.runPackedEpoch()
 	maxPack := samples.PackLimit(make([]byte, record.MaxList))

@@ -116,7 +116,7 @@ func TestARepeatedDepositIsNoDamage(t *testing.T) {
 	must.OK(t, d.Put(5, 2, bytes.NewReader(sealed(t, "more rows"))))
 	requireVerdicts(t, d, verdict{Intact: 3}, verdict{Intact: 3})
 
-	putAsReleased(t, d, 5, 2, sealed(t, "rows after a rollback"))
+	putAsReleased(t, d, 5, 2, sealed(t, "rows that 0.6 has replaced"))
 	requireVerdicts(t, d, verdict{3, 3, false}, verdict{3, 3, false})
 	testkit.Write(t, filepath.Join(d.dir(), "incoming"), []byte{}) // that build has crashed in its next upload
 	requireVerdicts(t, d, verdict{3, 3, false}, verdict{3, 3, false})

@@ -55,7 +55,7 @@ func TestConflict(t *testing.T) {
 		"the link is down":             {func(c *Clock) { c.Observe(start.Add(outage)) }, false, false},
 		"the server agrees":            {func(c *Clock) { c.Observe(start) }, true, false},
 		"both are behind the ledger":   {func(c *Clock) { c.Observe(start); c.advance(start.Add(outage)) }, true, false},
-		"an older server gives none":   {func(c *Clock) { c.advance(start.Add(outage)) }, true, false},
+		"no server has given a time":   {func(c *Clock) { c.advance(start.Add(outage)) }, true, false},
 		"a time server has set it":     {func(c *Clock) { c.Observe(start.Add(outage)); c.Synced = func() bool { return true } }, true, false},
 		"the server jumps after trust": {func(c *Clock) { c.Observe(start); c.Trusted(true); c.Observe(start.Add(outage)) }, true, false},
 	} {

@@ -59,7 +59,7 @@ func (n *notifySocket) wait() error {
 }
 
 // hasJoined reports whether a notification says that the node is ready and not
-// waiting for peers. Released builds send READY=1 only in that state.
+// waiting for peers.
 func hasJoined(datagram string) bool {
 	lines := strings.Split(datagram, "\n")
 	return slices.Contains(lines, "READY=1") && !slices.Contains(lines, host.Waiting)

@@ -131,7 +131,7 @@ func (r *Registrar) register(i *invitation, join wire.JoinRequest, tlsKey crypto
 	return invitations(r.Dir).save(i)
 }
 
-// afterStart ends the refusal of other keys once the coordinator has started its nodes. Other builds match it.
+// afterStart ends the refusal of other keys once the coordinator has started its nodes. statnet 0.11 matches it.
 const afterStart = ", and the cluster has started"
 
 func (r *Registrar) otherKeysError(machine string) error {

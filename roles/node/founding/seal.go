@@ -14,8 +14,8 @@ import (
 	"statnet/wire"
 )
 
-// waitingFor begins the text of the error by which a coordinator names the missing machines. Other
-// builds match it.
+// waitingFor begins the text of the error by which a coordinator names the missing machines. statnet
+// 0.11 matches it.
 const waitingFor = "waiting for "
 
 // cluster returns the values of cluster.yaml that follow from the plan, the keys and the root.

@@ -37,7 +37,7 @@ func (c *Cluster) AskIssuer(ctx context.Context, n *node.Node) (*Issuer, *Backup
 	service, issuer := nodeconfig.ServiceOf(n.Config), &Issuer{Health: unreachable}
 	if s, err := n.Issuer().Status(ctx); err == nil {
 		issuer.Health, issuer.backup = cmp.Or(cli.Printable(s.Health), "unknown"), backup.ReportIn(s.Detail)
-		issuer.BackupProgress, _ = strconv.ParseUint(s.Detail[BackupProgressKey], 10, 64) // an older build reports none
+		issuer.BackupProgress, _ = strconv.ParseUint(s.Detail[BackupProgressKey], 10, 64)
 	}
 	issuer.Remedy = issuerRemedy(issuer.Health, service)
 	return issuer, c.backupIn(backupDir(n.Config), issuer, service)

@@ -22,7 +22,7 @@ const (
 	Offline                 // the gateway has left its server since the report
 )
 
-// The states that a gateway or a reader of its reports words itself. Released builds match them, so they must not change.
+// The states that a gateway or a reader of its reports words itself. statnet 0.11 matches them, so they must not change.
 const (
 	OmittedPrefix = "in no answer: " // of a patient whom the gateway can no longer commit
 	NoPatchState  = "no patch"

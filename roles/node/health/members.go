@@ -12,7 +12,7 @@ import (
 
 // currentMembers returns c with the members that the verifier with the longest ledger reports, and
 // the suspended gateways. Members from cluster.yaml keep their order. It returns c unchanged if no
-// verifier reports members, as is the case for builds before ledger protocol version 2.
+// verifier reports members.
 func currentMembers(c *config.Cluster, responses map[string]response) (now *config.Cluster, suspended map[string]string) {
 	var newest response
 	for _, a := range responses {

@@ -30,7 +30,7 @@ type PatchState struct {
 	LastBeat time.Time `json:"last_heartbeat,omitzero"`
 	MadeUp   bool      `json:"synthetic,omitempty"`
 
-	// Encrypted is nil unless a Bluetooth link is up and not idle. Released gateways never send it.
+	// Encrypted is nil unless a Bluetooth link is up and not idle.
 	Encrypted *bool `json:"encrypted,omitempty"`
 
 	// Strap is set for a stock strap, whose Patient is its wearer or, while it records nobody, its label.

@@ -16,7 +16,7 @@ func (c *Cluster) standbyRemedy(gateway Node) string {
 	if !ok || slices.Contains(c.stoppedIDs(config.RoleServer), standby.ID) {
 		return ""
 	}
-	return "; it moves to " + standby.ID + " within a minute, unless it is off, cannot reach it, or runs statnet 0.8 or earlier"
+	return "; it moves to " + standby.ID + " within a minute, unless it is off or cannot reach it"
 }
 
 // decryptionsNote says how long the collective key lasts while a server is stopped. It returns ""

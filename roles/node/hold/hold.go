@@ -54,13 +54,12 @@ type Hold struct {
 
 // reading is a gateway's clock.
 type reading struct {
-	time    time.Time
-	at      time.Time // when it arrived, with a monotonic reading
-	unknown bool      // the gateway's build does not show its clock
+	time time.Time
+	at   time.Time // when it arrived, with a monotonic reading
 }
 
 func (r reading) agreesWith(machine time.Time) bool {
-	return r.unknown || machine.Sub(r.time.Add(time.Since(r.at))).Abs() <= agreement
+	return machine.Sub(r.time.Add(time.Since(r.at))).Abs() <= agreement
 }
 
 type missing struct {
@@ -75,23 +74,12 @@ func (h *Hold) Saw(gateway string, w wire.Witness) {
 		return
 	}
 	h.checkNote(gateway, w.Checkpoint) // first, because the time may end the hold that has kept an old copy from signing
-	h.setClock(gateway, reading{time: w.Time, at: time.Now()})
-}
-
-// SawOlderBuild records a gateway that cannot show its clock. It counts as agreeing, or its ward could never start by itself.
-func (h *Hold) SawOlderBuild(gateway string) {
-	if h != nil {
-		h.setClock(gateway, reading{unknown: true})
-	}
-}
-
-func (h *Hold) setClock(gateway string, r reading) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.clocks == nil {
 		h.clocks = map[string]reading{}
 	}
-	h.clocks[gateway] = r
+	h.clocks[gateway] = reading{time: w.Time, at: time.Now()}
 }
 
 // checkNote remembers a checkpoint that a quorum has cosigned and that the ledger lacks. No gateway can forge one.

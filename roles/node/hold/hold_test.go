@@ -75,8 +75,6 @@ func TestAJumpHoldsUntilAGatewayAgrees(t *testing.T) {
 		c.holds(t, "")
 		c.jump += day // the agreement was with another time
 		c.holds(t, wire.HealthClockJumped)
-		c.SawOlderBuild("gw-3")
-		c.holds(t, "")
 	})
 }
 

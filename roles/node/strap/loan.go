@@ -8,7 +8,7 @@ import (
 	"statnet/config"
 )
 
-// Loan is what a policy says about one strap. A released build or an edited document can give it several patients.
+// Loan is what a policy says about one strap. An earlier release or an edited document can give it several patients.
 type Loan struct {
 	Strap    Number
 	Patients []string

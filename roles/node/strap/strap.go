@@ -6,7 +6,7 @@
 //	cohorts:
 //	  - {id: strap-7, patients: [p-0006]}
 //
-// A loan is stored as a cohort only because released verifiers refuse a policy with a new key, and a
+// A loan is stored as a cohort only because verifiers refuse a policy with a new key, and a
 // new protocol version would force an update of every machine. The packages config and chain treat it as
 // any other cohort, and no code outside this package may know the encoding.
 package strap

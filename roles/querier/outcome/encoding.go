@@ -15,7 +15,7 @@ import (
 )
 
 // Encode writes the outcome as answer.json. Each course is a string, the base64 of [report.Course.Bytes].
-// Older builds stored an object in its place, so they refuse this file rather than show a ward without findings.
+// Releases up to 0.5 stored an object in its place.
 func (s Stored) Encode(w io.Writer) error {
 	if s.Courses == nil {
 		return json.NewEncoder(w).Encode(s)
@@ -28,14 +28,14 @@ func (s Stored) Encode(w io.Writer) error {
 	return cli.PrintList(w, cli.JSON, s, "courses", slices.Values(packed))
 }
 
-// outcomeDecoder reads answer.json one member and one course at a time, because older builds
+// outcomeDecoder reads answer.json one member and one course at a time, because releases up to 0.5
 // stored hundreds of megabytes in it.
 type outcomeDecoder struct {
 	Stored
 	in          *json.Decoder
 	query       querier.StoredQuery
 	brief       bool // see [LoadBrief]
-	addedEvents bool // an older build has stored a course without events
+	addedEvents bool // 0.3 or earlier has stored a course without events
 }
 
 func decodeOutcome(r io.Reader, k querier.StoredQuery, brief bool) (Stored, error) {
@@ -133,7 +133,7 @@ func (d *outcomeDecoder) checkComplete() error {
 	return nil
 }
 
-// correctOlder corrects what older builds have stored. The file stays as it is.
+// correctOlder corrects what earlier releases have stored. The file stays as it is.
 func (d *outcomeDecoder) correctOlder() (err error) {
 	if d.Page == nil {
 		return nil

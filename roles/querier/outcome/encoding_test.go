@@ -34,11 +34,6 @@ func TestAStoredTrendExportsWhatTheQueryDid(t *testing.T) {
 	must.Equal(t, reflect.DeepEqual(s.Courses, report.CoursesOf(a.Result)), true)
 	must.Equal(t, undated(s.WriteCSV), undated(in.WriteCSV))
 	must.Equal(t, undated(s.WriteFHIR), undated(func(w io.Writer) error { return in.WriteFHIR(w, "") }))
-
-	var released struct{ Courses []stat.PatientCourse }
-	if json.Unmarshal(testkit.Read(t, q.OutcomeOf(a.Query.ID)), &released) == nil {
-		t.Error("a released build would show this result without its patients")
-	}
 }
 
 func TestADamagedOutcomeNamesItsCauseAndIsFetchedAgain(t *testing.T) {

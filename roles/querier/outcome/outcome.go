@@ -28,7 +28,7 @@ type Stored struct {
 	FHIR  json.RawMessage `json:"fhir,omitempty"`
 	Why   *explain.Text   `json:"why,omitempty"` // set if there will never be a result
 
-	// The CSV and FHIR of a trend are written from these on demand. Older builds also stored them.
+	// The CSV and FHIR of a trend are written from these on demand. Releases up to 0.4 also stored them.
 	Bundle  *report.BundleHeader `json:"fhir_header,omitempty"`
 	Courses report.Courses       `json:"courses,omitzero"` // see [Stored.Encode]
 }
@@ -57,13 +57,13 @@ func (s Stored) WriteFHIR(w io.Writer) error {
 	return err
 }
 
-// Load returns the stored outcome of a query, with the corrections that files of older builds
+// Load returns the stored outcome of a query, with the corrections that files of earlier releases
 // need. The error is [fs.ErrNotExist] if the result has not been fetched yet, and a [disk.DamageError]
 // if the file does not hold a whole outcome.
 func Load(q *querier.Querier, k querier.StoredQuery) (Stored, error) { return load(q, k, false) }
 
 // LoadBrief is like Load, for a list of results: the outcome must not be exported, nor its courses
-// unpacked. That spares the compression of the trends that older builds have stored.
+// unpacked. That spares the compression of the trends that releases up to 0.5 have stored.
 func LoadBrief(q *querier.Querier, k querier.StoredQuery) (Stored, error) { return load(q, k, true) }
 
 func load(q *querier.Querier, k querier.StoredQuery, brief bool) (Stored, error) {

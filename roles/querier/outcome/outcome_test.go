@@ -157,7 +157,7 @@ func TestOlderStoredResultIsRepaired(t *testing.T) {
 	}
 }
 
-// TestStoredPageOfANamedPatientIsMarked although an older build stored it without the mark.
+// TestStoredPageOfANamedPatientIsMarked although an earlier release stored it without the mark.
 func TestStoredPageOfANamedPatientIsMarked(t *testing.T) {
 	q := &querier.Querier{Dir: t.TempDir()}
 	k := querier.StoredQuery{Record: &record.Query{Pseudonyms: make([]record.Pseudonym, 1)}}

@@ -46,7 +46,7 @@ func checkHeartRates(t *testing.T, text string) (vitalSigns int) {
 }
 
 // TestOnePatientHasAVitalSign checks that the code stays where it belongs, in new bundles and in
-// those that older builds stored.
+// those that earlier releases stored.
 func TestOnePatientHasAVitalSign(t *testing.T) {
 	in := inputOf(t, stat.Spec{Statistic: stat.Mean, Signal: stat.RR})
 	cohort := bundleOf(t, in, "")

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// RepairText corrects the broken text of pages that older builds stored: "22 , 161 min" and "fewer than 1 patients".
+// RepairText corrects the broken text of pages that 0.3 and earlier stored: "22 , 161 min" and "fewer than 1 patients".
 func RepairText(r *Page) {
 	if strings.Contains(r.Note, "fewer than 1 patients") {
 		r.Note = ""
@@ -20,7 +20,7 @@ func RepairText(r *Page) {
 }
 
 // RecodeHeartRates returns a stored bundle with LOINC 8867-4 only where the heart rate profile is
-// declared. Older builds used that code for every heart rate.
+// declared. Releases up to 0.3 used that code for every heart rate.
 func RecodeHeartRates(stored []byte) ([]byte, error) {
 	if !bytes.Contains(stored, []byte(loincHeartRate.Code)) {
 		return stored, nil
@@ -46,7 +46,7 @@ func RecodeHeartRates(stored []byte) ([]byte, error) {
 	return append(text, '\n'), err
 }
 
-// AddEventsToBundle returns the bundle that an older build stored for a course, with each patient's
+// AddEventsToBundle returns the bundle that 0.3 or earlier stored for a course, with each patient's
 // events and the finding that follows from them.
 func AddEventsToBundle(stored []byte, id []byte, all Courses) ([]byte, error) {
 	b := bundler{id: id}
@@ -67,7 +67,7 @@ func AddEventsToBundle(stored []byte, id []byte, all Courses) ([]byte, error) {
 	return b.encode()
 }
 
-// MarkAutomatic returns the bundle that an older build stored for a course, with the statement that
+// MarkAutomatic returns the bundle that an earlier release stored for a course, with the statement that
 // its reports are automatic.
 func MarkAutomatic(stored []byte) []byte {
 	if bytes.Contains(stored, []byte(automatic)) {
