@@ -155,16 +155,8 @@ func (f *Follower) consumeFeed(ctx context.Context, src numberedSource, size uin
 }
 
 // catchUp reads from src until this copy has all the leaves under the note in
-// data. If data is empty, as from a verifier of an older build, it first asks
-// for the newest note.
-func (f *Follower) catchUp(ctx context.Context, src numberedSource, data []byte) (err error) {
-	if len(data) == 0 {
-		call, cancel := context.WithTimeout(ctx, ledger.CallTimeout)
-		defer cancel()
-		if data, err = src.Checkpoint(call); err != nil {
-			return fmt.Errorf("get checkpoint: %w", err)
-		}
-	}
+// data.
+func (f *Follower) catchUp(ctx context.Context, src numberedSource, data []byte) error {
 	if claimed, err := note.ParseUnverified(data); err == nil {
 		f.meter.claim(src.number, claimed.Size, f.replica.NewestRoster().F)
 	}

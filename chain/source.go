@@ -10,10 +10,7 @@ import (
 // Follower verifies everything it returns.
 type Source interface {
 	ledger.Source
-	// Checkpoint returns the newest quorum-cosigned note.
-	Checkpoint(ctx context.Context) ([]byte, error)
 	// Feed calls got with each new quorum-cosigned note, starting with one that
 	// covers more than size leaves, until got returns an error or ctx ends.
-	// Verifiers of older builds send only the size, and note is then empty.
 	Feed(ctx context.Context, size uint64, got func(size uint64, note []byte) error) error
 }

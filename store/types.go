@@ -48,9 +48,6 @@ func IsUnreadable(err error) bool { return errors.As(err, new(*Unreadable)) }
 type Options struct {
 	Cluster string // ledger origin: a new store is bound to it and an existing one must match; "" skips the check
 	MaxSize int64  // size limit in bytes; by default none on 64-bit systems and 1 GiB on 32-bit ones
-
-	// CountAll has no effect: a store always writes the prefix sums of all intervals.
-	CountAll bool
 }
 
 // Segment is a stretch of time in which the signal was observed without a gap,

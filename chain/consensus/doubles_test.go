@@ -178,10 +178,6 @@ func (s nodeSource) Entries(_ context.Context, from uint64, max int) ([][]byte, 
 	return s.h.node(s.id).Entries(from, max)
 }
 
-func (s nodeSource) Checkpoint(context.Context) ([]byte, error) {
-	return s.h.node(s.id).Checkpoint(), nil
-}
-
 func (s nodeSource) Consistency(_ context.Context, from, to uint64) ([][]byte, error) {
 	return s.h.node(s.id).Consistency(from, to)
 }

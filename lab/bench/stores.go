@@ -44,7 +44,7 @@ func fillStore(file, origin, patient string, gateway, rows int, from time.Time) 
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return h, err
 	}
-	st, err := store.Open(file, store.Options{Cluster: origin, CountAll: true})
+	st, err := store.Open(file, store.Options{Cluster: origin})
 	if err != nil {
 		return h, err
 	}

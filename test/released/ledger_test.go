@@ -229,13 +229,12 @@ type source struct{ *consensus.Node }
 func (s source) Entries(_ context.Context, from uint64, most int) ([][]byte, error) {
 	return s.Node.Entries(from, most)
 }
-func (s source) Checkpoint(context.Context) ([]byte, error) { return s.Node.Checkpoint(), nil }
 func (s source) Feed(ctx context.Context, size uint64, got func(size uint64, note []byte) error) error {
 	size, err := s.Wait(ctx, size)
 	if err != nil {
 		return err
 	}
-	return got(size, nil)
+	return got(size, s.Node.Checkpoint())
 }
 func (s source) Consistency(_ context.Context, from, to uint64) ([][]byte, error) {
 	return s.Node.Consistency(from, to)

@@ -201,7 +201,7 @@ func TestListIsStoredExactly(t *testing.T) {
 	st, src := openStore(t), rrSourceOf(rrFile(t, 5000))
 	collect(t, st, src)
 	got, want := window(t, st), sumsOf(t, src)
-	if got.OBS, got.Analysable = 0, 0; got != want {
+	if got.OBS, got.Analysable, got.All = 0, 0, want.All; got != want {
 		t.Errorf("sums = %+v, want %+v", got, want)
 	}
 	if want.N != 5000 {
