@@ -109,7 +109,7 @@ func checkBytes(data []byte) *Problem {
 	case !utf8.Valid(data):
 		return &Problem{Message: "the file is not UTF-8 text"}
 	case strings.ContainsRune(string(data), 0):
-		return &Problem{Message: "the file contains a NUL byte"}
+		return &Problem{Message: "the file contains a NUL byte, as UTF-16 without a byte order mark does: save it as UTF-8"}
 	case strings.Count(string(data), "\r") != strings.Count(string(data), "\r\n"):
 		// The parser would count it as the end of a line, an editor would not.
 		return &Problem{Message: "the file contains a carriage return without a line feed"}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"reflect"
 
+	"statnet/internal/bom"
+
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
 )
@@ -15,7 +17,7 @@ import (
 //
 // A field with the tag quoted:"true" takes only text in quotes.
 func DecodeList(file string, data []byte, into any, check func(report func(key, message, example string))) error {
-	d, body := newDecoder(file, data)
+	d, body := newDecoder(file, bom.Decode(data))
 	if body == nil {
 		return d.problems
 	}

@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"statnet/internal/bom"
 )
 
 // ErrLayout reports a valid node.yaml that is written in a way that WithPatches cannot edit.
@@ -21,7 +23,7 @@ func WithPatches(file string, data []byte, patches []Patch) ([]byte, error) {
 		return nil, err
 	}
 	old := want.Patches
-	text := string(Text(data))
+	text := string(bom.Decode(data))
 	crlf := strings.Contains(text, "\r\n")
 	text, want.Patches, err = editPatches(strings.ReplaceAll(text, "\r\n", "\n"), old, withSources(patches))
 	if err != nil {

@@ -131,8 +131,9 @@ func TestADamagedStateIsReportedAndReplaced(t *testing.T) {
 
 func TestURLFiles(t *testing.T) {
 	for text, ok := range map[string]bool{
-		"https://ntfy.example/topic?a=b\n":     true,
-		"\ufeff http://me:pw@[::1]:80/t\r\n":   true,
+		"https://ntfy.example/topic?a=b\n":                 true,
+		"\ufeff http://me:pw@[::1]:80/t\r\n":               true,
+		"\xff\xfeh\x00t\x00t\x00p\x00:\x00/\x00/\x00a\x00": true,
 		"":                                     false,
 		"ntfy.example/s3cr3t":                  false,
 		"ftp://ntfy.example/s3cr3t":            false,

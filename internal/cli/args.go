@@ -1,6 +1,10 @@
 package cli
 
-import "strings"
+import (
+	"strings"
+
+	"statnet/internal/bom"
+)
 
 // Exactly returns a check that a command received n arguments. Its error shows good as an example
 // of a valid command line. Command is *cobra.Command.
@@ -18,7 +22,7 @@ func Exactly[Command interface{ CommandPath() string }](n int, name, good string
 // can tell it from an absent flag.
 func SplitLines(text string) (lines []string) {
 	isBreak := func(r rune) bool { return r == '\n' || r == '\r' }
-	for line := range strings.FieldsFuncSeq(strings.TrimPrefix(text, "\ufeff"), isBreak) {
+	for line := range strings.FieldsFuncSeq(string(bom.Decode([]byte(text))), isBreak) {
 		if line = strings.TrimSpace(line); line != "" {
 			lines = append(lines, line)
 		}

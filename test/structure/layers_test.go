@@ -31,7 +31,8 @@ var layers = []struct {
 	{"ecg/event", nil},
 	{"stat", []string{"ecg/event"}},
 	{"ecg", nil},
-	{"config", nil},
+	{"internal/bom", nil},
+	{"config", []string{"internal/bom"}},
 	{"crypto/he", nil},
 	// Proofs take residues, small integers and bytes, so verifying one needs no other statnet package.
 	{"crypto/zk", []string{"crypto/zk/msm"}},
@@ -41,14 +42,14 @@ var layers = []struct {
 	{"crypto/pki", nil},
 	{"chain/merkle", nil},
 	{"chain/note", nil},
-	{"internal/cli", nil},
+	{"internal/cli", []string{"internal/bom"}},
 	{"internal/host", nil},
 	{"internal/fanout", nil},
 	// Files that must not change unnoticed; store and chain both keep some.
 	{"internal/disk", nil},
 	// These packages present a result; they do not compute it.
 	{"roles/querier/report/chart", nil},
-	{"roles/querier/report/names", []string{"config", "ecg/table", "internal/disk"}}, // names stay on this computer
+	{"roles/querier/report/names", []string{"config", "internal/bom", "internal/disk"}}, // names stay on this computer
 	{"roles/querier/report", []string{"roles/querier/report/chart", "internal/cli", "stat", "ecg", "ecg/event", "chain/receipt"}},
 
 	// The radio delivers bytes and times; other packages interpret them as heartbeats.
@@ -58,7 +59,7 @@ var layers = []struct {
 	{"ecg/ble/radio", []string{"ecg/ble", "ecg/ble/bluez", "ecg/ble/hcidev"}},
 
 	// Sample sources and the scoring of detections need the definition of a beat.
-	{"ecg/...", []string{"ecg/..."}},
+	{"ecg/...", []string{"ecg/...", "internal/bom"}},
 	// Besides the sums, a commitment binds the ECG that a doctor sees.
 	{"store", []string{"stat", "ecg", "ecg/event", "ecg/strip", "internal/disk"}},
 
@@ -156,6 +157,7 @@ var keepers = []struct {
 	{"github.com/ldsec/lattigo/...", []string{"crypto/he/ring.go"}, "of a library that trusts its input only the ring is used, on polynomials that were checked"},
 	{"github.com/ldsec/lattigo/v2/bfv/...", nil, "it decrypts wrongly on 32-bit machines; tests compare with it on others"},
 	{"github.com/google/go-containerregistry/...", []string{"deploy/image/*.go"}, "it builds the release, and is no part of the program"},
+	{"golang.org/x/text/encoding/...", []string{"internal/bom/bom.go", "roles/querier/report/names/rows.go"}, "bytes become text in one place; only names.csv has a fallback"},
 	{"math/rand", nil, "randomness is crypto/rand or an argument"},
 	{"math/rand/v2", []string{"wire/link.go", "ecg/synth/*.go", "ecg/rhythm/refit/*.go", "crypto/zk/sample.go", "test/harness/input.go", "test/rrlists/*.go", "test/wardsim/*.go"}, "randomness is crypto/rand or an argument; weak is enough for the jitter of a reconnection, for synthetic hearts, wards and training runs that must be repeatable, and for the synthetic statements of a self-test"},
 }

@@ -18,6 +18,7 @@ var order = [][]string{
 	{"crypto", "stat"},
 	{"internal"},
 	{"config", "ecg"},
+	{"internal/bom"},
 }
 
 // Two parts of roles/ are no role: every node runs on the first, and commands show results with the second.
@@ -85,6 +86,8 @@ func TestTheOrderCatchesWrongArrows(t *testing.T) {
 		{arrow{".", "internal/cli"}, false},
 		{arrow{"chain/fsm", "chain/record"}, false},
 		{arrow{"internal/disk", "chain"}, true},
+		{arrow{"config", "internal/bom"}, false},
+		{arrow{"config", "internal/disk"}, true},
 		{arrow{"lab/bench", "commands/query"}, true},
 		{arrow{"commands", "deploy/notices"}, true},
 		{arrow{"chain", "wire"}, true},
@@ -131,7 +134,10 @@ func (a arrow) crossesCommands() bool {
 
 // rowOf returns the row of order that holds a package, or -1.
 func rowOf(folder string) int {
-	return slices.IndexFunc(order, func(row []string) bool { return slices.Contains(row, prefix(folder, 1)) })
+	rowWith := func(name string) int {
+		return slices.IndexFunc(order, func(row []string) bool { return slices.Contains(row, name) })
+	}
+	return max(rowWith(prefix(folder, 1)), rowWith(folder)) // a package may lie below the rest of its folder
 }
 
 // prefix returns the first n elements of a folder's path.
