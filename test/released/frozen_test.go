@@ -108,14 +108,6 @@ var matchedParts = []struct{ pkg, declaration, part string }{
 	{"roles/gateway/intake", "summary", "connected, "},
 	{"roles/node/health", "Kind", "connected, "},
 
-	// The reason for a withheld loan, which `patch assign` compares with the result of the same function.
-	{"roles/node/health", "WithheldAsMissing", " is not in this gateway's stock"},
-
-	// The radio's advice in radio.json.
-	{"ecg/ble/radio", "pairingAdvice", "patch pair"},
-	{"ecg/ble/radio", "reportFailure", "patch pair"},
-	{"commands/doctor", "checkPatches", "patch pair"},
-
 	// The detail by which a verifier reports a filling disk.
 	{"wire", "DiskLow", "disk_low"},
 
