@@ -35,7 +35,6 @@ func (d *Doctor) describePatients(states []health.PatchState, now time.Time) (li
 			stock = append(stock, s.Strap.String())
 			continue
 		}
-		_, isLabel := strap.FromLabel(s.Patient)
 		verdict, check := health.Patch{PatchState: s, Gateway: d.Node.ID, At: now}.Judge(now), "patch "+s.Patch
 		var next string
 		switch kind := s.Kind(); {
@@ -45,8 +44,6 @@ func (d *Doctor) describePatients(states []health.PatchState, now time.Time) (li
 			check, next = "patient "+s.Patient, "if this lasts, run statnet status on the operator's machine; to change the loan: "+d.lendRemedy(s.Patient)
 		case verdict.Obstacle == health.NoStrap && d.hasStock():
 			check, next = "patient "+s.Patient, "lend a strap: "+d.lendRemedy(s.Patient)
-		case kind == health.Waiting && isLabel:
-			check, verdict.Cause, next = "patch "+s.Patient, "the running gateway is too old to lend straps", "sudo systemctl restart statnet-gateway"
 		case kind == health.Waiting:
 			next = "statnet patient list on the operator's machine shows where its patient is; if the patient has left: sudo statnet patch remove PATIENT"
 		case kind == health.FileFailed:

@@ -34,8 +34,6 @@ func TestStockIsNoProblem(t *testing.T) {
 		want  Line
 	}{
 		{health.PatchState{Patient: "strap-7", Patch: "strap-7", Strap: 7, State: "waiting: the policy"}, Line{OK, "stock", "recorded for nobody: strap 7", ""}},
-		{health.PatchState{Patient: "strap-7", Patch: "patch-4", State: "waiting: the policy"},
-			Line{Warn, "patch strap-7", "the running gateway is too old to lend straps", "sudo systemctl restart statnet-gateway"}},
 		{health.PatchState{Patient: "p-1", State: health.NoPatchState}, Line{Warn, "patient p-1", "no patch", "lend a strap: " + lend}},
 		{health.PatchState{Patient: "p-1", State: health.NoPatchState, Withheld: "strap 7 is a file"}, Line{Warn, "patient p-1",
 			"the gateway withholds the loan: strap 7 is a file", "if this lasts, run statnet status on the operator's machine; to change the loan: " + lend}},

@@ -50,7 +50,6 @@ type Assigned struct {
 	Overrides strap.Number `json:"overrides_strap,omitempty"` // the lent strap that recorded the patient until now
 
 	mayOverride  bool         // the gateway has stock straps
-	cannotLend   bool         // the running gateway is of a released build
 	takenStrap   strap.Number // if TakenFrom is a label
 	formerWearer string       // of takenStrap
 }
@@ -81,7 +80,7 @@ func (r *Assigned) awaitState(ctx context.Context, n *config.Node) error {
 			return &cli.Error{Code: cli.Unavailable, What: "the gateway does not have " + r.Patch + " of " + n.File,
 				Cause: "it runs from another node.yaml, or another command has changed the entry", Next: "systemctl status statnet-gateway"}
 		}
-		r.State, r.Wearer, r.cannotLend = states[i].State, states.wearer(r.Strap), states[i].Strap != r.Strap
+		r.State, r.Wearer = states[i].State, states.wearer(r.Strap)
 		if states[i].Kind() != health.Down || waited >= linkWait {
 			break
 		}

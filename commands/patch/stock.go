@@ -129,8 +129,6 @@ func (r *Assigned) stockNotes() (notes []string) {
 		return append(notes, "the policy lends "+r.Strap.String()+" to "+r.Wearer+", so its heartbeats are stored as those of "+r.Wearer+"; nobody else may wear it")
 	case r.State == stateStopped:
 		notes = append(notes, "take the strap off before the gateway starts, because the policy may already lend "+r.Strap.String()+" to a patient")
-	case r.cannotLend:
-		return append(notes, "the running gateway is too old to lend straps: sudo systemctl restart statnet-gateway")
 	}
 	return append(notes, r.Strap.String()+" is in the stock of "+r.Gateway+"; write the number on it, and lend it on the page Ward or with statnet patient admit --strap")
 }

@@ -44,7 +44,6 @@ func TestAssignMakesAStockStrap(t *testing.T) {
 func TestAStockStrapKeepsItsDevice(t *testing.T) {
 	var (
 		free     = health.PatchState{Patient: "strap-7", Patch: "strap-7", Strap: 7, State: "waiting: the policy"}
-		released = health.PatchState{Patient: "strap-7", Patch: "patch-1", State: "waiting: the policy"}
 		worn     = health.PatchState{Patient: "p-1", Patch: "strap-7", Strap: 7, State: "connected"}
 		withheld = health.PatchState{Patient: "p-1", State: health.NoPatchState, Withheld: "the gateway has not caught up"}
 		lacking  = health.PatchState{Patient: "p-1", State: health.NoPatchState, Withheld: health.WithheldAsMissing(8)}
@@ -57,7 +56,6 @@ func TestAStockStrapKeepsItsDevice(t *testing.T) {
 		note             string // with it
 	}{
 		"a free one for a patient":     {gatewayStates{free}, "p-2", addressOf7, "it is strap 7 of the stock", "strap 7 has left the stock"},
-		"on a released gateway":        {gatewayStates{released}, "p-2", addressOf7, "it is strap 7 of the stock", "strap 7 has left the stock"},
 		"a free one for a number":      {gatewayStates{free}, "strap-8", addressOf7, "it is strap 7 of the stock", "strap 8 is in the stock"},
 		"a worn one for a patient":     {gatewayStates{worn}, "p-2", addressOf7, "p-1 wears it", "p-1, who wore it, is no longer recorded"},
 		"a worn one for its wearer":    {gatewayStates{worn}, "p-1", addressOf7, "p-1 wears it", "strap 7 has left the stock; take"},

@@ -54,8 +54,6 @@ func (l loan) check(reports *health.Patches, now time.Time) error {
 	case len(holders) > 1:
 		return l.refuse(cli.Usage, fmt.Sprintf("both %s and %s have a strap with that number", holders[0].Gateway, holders[1].Gateway),
 			"on one of them: sudo statnet patch remove "+l.strap.Label()+"; then assign that strap under a new number", ErrNeedsOperator)
-	case len(holders) == 0 && stateOf(own, l.strap.Label()).Patch != "":
-		return l.refuse(cli.Usage, l.gateway+" has that strap, but runs a version of statnet that cannot lend straps", "update "+l.gateway)
 	case len(holders) == 0:
 		return l.refuse(cli.Usage, l.gateway+" has no strap with that number", chooseAnotherStrap)
 	case holders[0].Gateway != l.gateway:

@@ -166,9 +166,7 @@ func TestALoanIsRefusedWithItsCause(t *testing.T) {
 		"not in stock":    {func(r reports) reports { return r[1:] }, cli.Usage, "gw-1 has no strap with that number"},
 		"elsewhere":       {first(func(x *health.Patch) { x.Gateway = "gw-2" }), cli.Usage, "it belongs to gw-2, not to gw-1"},
 		"numbered twice":  {func(r reports) reports { r[3].Strap = 1; return r }, cli.Usage, "both gw-1 and gw-2 have"},
-		"a released gateway": {first(func(x *health.Patch) { x.Strap, x.Patch = strap.None, "patch-1" }),
-			cli.Usage, "runs a version of statnet that cannot lend straps"},
-		"her own entry": {plus(health.PatchState{Patient: "p-0001", Patch: "patch-1", State: "connected"}), cli.Usage, "on gw-1: sudo statnet patch remove p-0001"},
+		"her own entry":   {plus(health.PatchState{Patient: "p-0001", Patch: "patch-1", State: "connected"}), cli.Usage, "on gw-1: sudo statnet patch remove p-0001"},
 		"synthetic": {func(r reports) reports { r[0].MadeUp, r[1].Patient = true, "p-0001"; return r },
 			cli.Usage, "it is synthetic, and p-0001 wears a real strap"},
 	} {

@@ -23,7 +23,7 @@ import (
 	"statnet/roles/querier/report/names"
 )
 
-// savedFile is the member of a backup that says when its records were saved. Files of older builds have neither.
+// savedFile is the member of a backup that says when its records were saved. Files of 0.6 and earlier have neither.
 const savedFile = "statnet-records.saved"
 
 // ownFiles are the records that a doctor changes. names.EnteredFile precedes names.TableFile, whose lines it overrules, so that an
@@ -123,7 +123,7 @@ func (b checkedBackup) install(flags *pflag.FlagSet, out io.Writer, to target) (
 	if errors.Is(err, fs.ErrNotExist) {
 		n, err := install(flags, b.folder, to)
 		if err == nil && n.Role == config.RoleQuerier {
-			_, err = fmt.Fprintf(out, "not restored: your readings, notes, results and the patients' names, because an older build wrote this file without them. "+
+			_, err = fmt.Fprintf(out, "not restored: your readings, notes, results and the patients' names, because statnet 0.6 or earlier wrote this file without them. "+
 				"If you have a copy of %s, %s and %s, put it into %s\n", querier.QueriesDir, names.EnteredFile, names.TableFile, to.data)
 		}
 		return n, err

@@ -20,7 +20,6 @@ var obstacleWords = map[health.Obstacle]string{
 	health.Unconfirmed: "not confirmed by the gateway",
 	health.Withheld:    "refused by the gateway",
 	health.NotInStock:  "not a strap of this gateway",
-	health.CannotLend:  "refused by the gateway",
 	health.NoBeatYet:   "no heartbeat yet",
 }
 
@@ -35,7 +34,7 @@ func describeObstacle(x health.Patient, whom string, now time.Time) (need, bool)
 	switch x.Obstacle {
 	case health.InDoubt:
 		return need{"It is unclear which strap records " + whom + ".", cause + "Take the strap off, and change it for a free one."}, true
-	case health.Withheld, health.NotInStock, health.CannotLend:
+	case health.Withheld, health.NotInStock:
 		return need{"Gateway " + x.Gateway + " does not record " + name + " for " + whom + ".", cause + "If this lasts, change the strap for a free one, or tell the operator."}, true
 	case health.Unconfirmed:
 		return need{"Gateway " + x.Gateway + " has not confirmed the change of strap for " + whom + ".", adviseOnWait(x)}, true

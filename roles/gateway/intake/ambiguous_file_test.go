@@ -78,7 +78,7 @@ func TestAnAmbiguityFailsOnePatch(t *testing.T) {
 	}
 }
 
-// TestAmbiguousListsNeedADeclaration covers ambiguous lists, whose content released builds guessed.
+// TestAmbiguousListsNeedADeclaration covers ambiguous lists, whose content 0.3 guessed.
 func TestAmbiguousListsNeedADeclaration(t *testing.T) {
 	for name, row := range map[string]func(i int) string{
 		"times in milliseconds": func(i int) string { return fmt.Sprint(800*(i+1) + i*37%60) },
@@ -91,7 +91,7 @@ func TestAmbiguousListsNeedADeclaration(t *testing.T) {
 			t.Errorf("%s: error %v, want an ambiguity", name, err)
 			continue
 		}
-		src.Unit = "ms" // the line that released builds offered
+		src.Unit = "ms" // the line that 0.3 offered
 		want := batchesOf(t, replay(src), nil)[0].Beats
 		same := func(s config.Source) bool { return slices.Equal(batchesOf(t, replay(s), nil)[0].Beats, want) }
 		if len(want) < 60 || !slices.ContainsFunc(offeredSources(t, err.Error()), same) {

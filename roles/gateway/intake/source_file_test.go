@@ -127,8 +127,8 @@ func TestImportIsRecognised(t *testing.T) {
 	}
 }
 
-// TestDigestOfARecord pins the digest of the first release. If it changed, updated gateways
-// would import their files again.
+// TestDigestOfARecord pins the digests of its samples and of its files. If one changed, updated
+// gateways would import their files again.
 func TestDigestOfARecord(t *testing.T) {
 	dir := t.TempDir()
 	var data []byte
@@ -138,7 +138,8 @@ func TestDigestOfARecord(t *testing.T) {
 	testkit.Write(t, filepath.Join(dir, "r.dat"), data)
 	testkit.Write(t, filepath.Join(dir, "r.hea"), "r 1 250 2500\nr.dat 16 200(3)/mV 12 0 -100\n")
 	src := config.Source{Kind: config.SourceWFDB, File: filepath.Join(dir, "r"), Content: "ecg", Start: time.Date(2026, 11, 20, 0, 0, 0, 0, time.UTC)}
-	const want = `{"kind":"wfdb","digest":"a0a65145eb6ce094854e73628488a66d119a1a5014713424e628d8ae678f4074","done":true,"until":1795132810000000}`
+	const want = `{"kind":"wfdb","digest":"a0a65145eb6ce094854e73628488a66d119a1a5014713424e628d8ae678f4074","done":true,"until":1795132810000000,` +
+		`"bytes":"68a356c9f93e5c6d0dede6c0eb3090ae8b825d772a86b511e1ce025fa7ae2090"}`
 	if got := batchesOf(t, replay(src), nil)[0].State; string(got) != want {
 		t.Errorf("state = %s\nwant    %s", got, want)
 	}

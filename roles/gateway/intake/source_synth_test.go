@@ -148,7 +148,7 @@ func TestRestartRepeatsNothing(t *testing.T) {
 }
 
 // TestRestartCatchesUp checks that an hour of downtime is filled in, even from the state of an
-// earlier build, which included its detector.
+// earlier release, which included its detector.
 func TestRestartCatchesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := newMemory()

@@ -19,7 +19,6 @@ const (
 	Unconfirmed                 // her gateway does not follow the loan or the return yet; Patch.Strap is what it still records
 	Withheld                    // her gateway refuses the loan; Patch.Withheld says why
 	NotInStock                  // her gateway has no strap with that number
-	CannotLend                  // her gateway has the strap, but is of a build that lends none
 	NoBeatYet                   // no heartbeat has come since Patch.LentSince, which a restart of the gateway renews
 )
 
@@ -74,17 +73,13 @@ func (r Roster) findObstacle(x Patient, p *Patches) (o Obstacle, cause string) {
 	if x.Strap == x.Patch.Strap && x.Obstacle != Withheld {
 		return NoObstacle, ""
 	}
-	entry := slices.IndexFunc(p.Patches, func(e Patch) bool { return e.Gateway == x.Gateway && r.numberOf(e) == x.Strap })
+	isInStock := slices.ContainsFunc(p.Patches, func(e Patch) bool { return e.Gateway == x.Gateway && e.Strap == x.Strap })
 	switch {
 	case x.Strap == strap.None:
 		return Unconfirmed, "the return of the strap is not confirmed"
-	case !r.seesStock():
-	case entry < 0:
+	case r.seesStock() && !isInStock:
 		return NotInStock, x.Gateway + " has no " + x.Strap.String()
-	case p.Patches[entry].Strap == strap.None:
-		return CannotLend, describeOldGateway(x.Gateway)
-	}
-	if x.Obstacle == Withheld {
+	case x.Obstacle == Withheld:
 		return Withheld, x.Gateway + " does not record " + x.Strap.String() + ": " + x.Patch.Withheld
 	}
 	return Unconfirmed, "the loan of " + x.Strap.String() + " is not confirmed"
@@ -93,17 +88,4 @@ func (r Roster) findObstacle(x Patient, p *Patches) (o Obstacle, cause string) {
 // seesStock reports whether the node's reports have every strap. Those of a querier have only her patients.
 func (r Roster) seesStock() bool {
 	return slices.ContainsFunc(r.cluster.Operators, func(o config.Operator) bool { return config.RoleOperator+"/"+o.ID == r.reader })
-}
-
-// numberOf returns the stock strap that a reported patch is, or None. A released gateway reports only its label.
-func (r Roster) numberOf(x Patch) strap.Number {
-	if x.Strap != strap.None {
-		return x.Strap
-	}
-	n, _ := strap.InStock(r.cluster, x.Patient)
-	return n
-}
-
-func describeOldGateway(gateway string) string {
-	return "the statnet on " + gateway + " is too old to lend straps"
 }

@@ -45,7 +45,6 @@ func changed(x Patch, change func(*Patch)) Patch {
 var (
 	withoutPatch    = Patch{PatchState{Patient: "p-1", State: NoPatchState}, "gw-1", noon}
 	ownEntry        = Patch{PatchState{Patient: "p-1", Patch: "patch-1", State: "connected", LastBeat: noon}, "gw-1", noon}
-	releasedStrap7  = Patch{PatchState{Patient: "strap-7", Patch: "patch-4", State: waits}, "gw-1", noon}
 	strap7OfPatient = loans{7: {"p-1"}}
 )
 
@@ -78,7 +77,6 @@ func TestAPatientIsRecordedOnlyByTheStrapOfThePolicy(t *testing.T) {
 		"withheld for lack of it": {strap7OfPatient, []Patch{changed(withoutPatch, func(x *Patch) { x.Withheld = "it is missing" })}, Silent, NotInStock, "gw-1 has no strap 7"},
 		"withheld, and returned": {nil, []Patch{changed(withoutPatch, func(x *Patch) { x.Withheld = "it is missing" })}, Silent, Unconfirmed,
 			"the return of the strap is not confirmed"},
-		"a released gateway": {strap7OfPatient, []Patch{withoutPatch, releasedStrap7}, Silent, CannotLend, "the statnet on gw-1 is too old to lend straps"},
 		"an old report": {strap7OfPatient, []Patch{changed(lentTo("p-1", 8), func(x *Patch) { x.At = noon.Add(-time.Hour) })}, Unreported, NoObstacle,
 			"the last report of gw-1 is 60 min old by this machine's clock"},
 		"no beat ever": {strap7OfPatient, []Patch{changed(lentTo("p-1", 7), func(x *Patch) { x.LastBeat = time.Time{} })}, Silent, NoBeatYet,
@@ -118,7 +116,6 @@ func TestAStrapIsFreeOnlyByPolicyAndReport(t *testing.T) {
 		"she has moved":      {strap7OfPatient, []Patch{changed(lentTo("p-1", 7), func(x *Patch) { x.Gateway = "gw-2" })}, "gw-2: strap 7: gw-2 may still record it for p-1"},
 		"offline":            {nil, []Patch{changed(inStock(7), offline)}, "gw-1: strap 7: there is no current report of gw-1"},
 		"an old report":      {nil, []Patch{changed(inStock(7), func(x *Patch) { x.At = noon.Add(-time.Hour) })}, "gw-1: strap 7: there is no current report of gw-1"},
-		"a released gateway": {nil, []Patch{releasedStrap7}, "gw-1: strap 7: the statnet on gw-1 is too old to lend straps"},
 		"a granted cohort":   {nil, []Patch{inStock(99)}, "gw-1: strap 99: strap-99 is the id of a patient or of a granted cohort"},
 		"one number twice": {nil, []Patch{inStock(7), changed(inStock(7), func(x *Patch) { x.Gateway = "gw-2" })},
 			"gw-1: strap 7: gw-2 has a strap with the same number|gw-2: strap 7: gw-1 has a strap with the same number"},

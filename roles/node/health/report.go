@@ -34,7 +34,6 @@ type PatchState struct {
 	Encrypted *bool `json:"encrypted,omitempty"`
 
 	// Strap is set for a stock strap, whose Patient is its wearer or, while it records nobody, its label.
-	// Released gateways cannot lend a strap, and never send it.
 	Strap strap.Number `json:"strap,omitempty"`
 	// LentSince is when this run of the gateway began to record Strap for Patient. An earlier
 	// LastBeat may be from another strap.

@@ -23,11 +23,10 @@ type StockStrap struct {
 // sortStock returns the reported straps that are free, and those that are neither free nor worn, by number.
 func (r Roster) sortStock(p *Patches, now time.Time) (free, unavailable []StockStrap) {
 	for _, x := range p.Patches {
-		n := r.numberOf(x)
-		if n == strap.None || r.isWorn(x) {
+		if x.Strap == strap.None || r.isWorn(x) {
 			continue
 		}
-		s := StockStrap{Strap: n, Gateway: x.Gateway, Cause: cli.Printable(r.whyNotFree(x, p, now)), Patch: x}
+		s := StockStrap{Strap: x.Strap, Gateway: x.Gateway, Cause: cli.Printable(r.whyNotFree(x, p, now)), Patch: x}
 		if s.Cause == "" {
 			free = append(free, s)
 		} else {
@@ -49,12 +48,10 @@ func (r Roster) isWorn(x Patch) bool {
 
 // whyNotFree returns "" only if the newest policy and a live report both say that a stock strap records nobody.
 func (r Roster) whyNotFree(x Patch, p *Patches, now time.Time) string {
-	n := r.numberOf(x)
+	n := x.Strap
 	borrowers := strap.Borrowers(r.cluster, n)
-	twin := slices.IndexFunc(p.Patches, func(e Patch) bool { return e.Gateway != x.Gateway && r.numberOf(e) == n })
+	twin := slices.IndexFunc(p.Patches, func(e Patch) bool { return e.Gateway != x.Gateway && e.Strap == n })
 	switch {
-	case x.Strap == strap.None:
-		return describeOldGateway(x.Gateway)
 	case !x.IsFreeStrap():
 		return x.Gateway + " may still record it for " + x.Patient
 	case twin >= 0:

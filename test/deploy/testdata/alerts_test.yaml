@@ -162,9 +162,10 @@ tests:
     promql_expr_test:
       - {expr: *patches, eval_time: 35m, exp_samples: [{labels: '{alertname="StatnetPatchOffSkin",patch="a"}', value: 1}]}
 
-  - name: a patch never connects to a gateway of an older build
+  - name: a patch never connects
     interval: 1m
     input_series:
+      - {series: 'statnet_patch_receiving{node="gateway/gw-1",patch="a"}', values: '0x30'}
       - {series: 'statnet_patch_up{node="gateway/gw-1",patch="a"}', values: '0x30'}
     promql_expr_test:
       - {expr: *patches, eval_time: 10m, exp_samples: []}
