@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
@@ -80,6 +82,7 @@ func TestRaftLog(t *testing.T) {
 	}
 	l.Warn("failed to get previous log", "previous-index", uint64(9), "last-index", uint64(4), "error", "log not found")
 	l.Error("failed to finalize snapshot", "error", fmt.Errorf("refuse snapshot: %w", errFetching))
+	l.Error("failed to take snapshot", "error", raft.ErrNothingNewToSnapshot)
 	if got := strings.Count(out.String(), "\n"); got != 4 || strings.Contains(out.String(), "ERROR") {
 		t.Errorf("%d lines in 90 s, want two a peer, none of them ERROR:\n%s", got, out.String())
 	}

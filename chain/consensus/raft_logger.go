@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 )
 
 // raftLogPause is how long repeats of a Raft warning are suppressed. While a
@@ -75,6 +76,9 @@ func lacksNewest(msg string, args []any) bool {
 	return msg == "failed to get previous log" && previous > last
 }
 
+// ordinaryErrors are the texts of errors that Raft logs during a clean start, stop or restore.
+var ordinaryErrors = []string{"use of closed network connection", "transport shutdown", errFetching.Error(), raft.ErrNothingNewToSnapshot.Error()}
+
 // mayWarn reports whether a message deserves the warning level. Messages of a
 // clean start, stop or restore do not, nor do repeats about the same peer
 // within raftLogPause.
@@ -86,7 +90,7 @@ func (s *raftSink) mayWarn(msg string, args []any) bool {
 	for i := 0; i+1 < len(args); i += 2 {
 		switch v := fmt.Sprint(args[i+1]); args[i] {
 		case "error":
-			if strings.Contains(v, "use of closed network connection") || strings.Contains(v, "transport shutdown") || strings.Contains(v, errFetching.Error()) {
+			if slices.ContainsFunc(ordinaryErrors, func(text string) bool { return strings.Contains(v, text) }) {
 				return false
 			}
 		case "peer", "target", "remote-address":
