@@ -83,6 +83,18 @@ func TestALostDiskAndASilentPatch(t *testing.T) {
 	})
 }
 
+// A restore asks the same question. If it got no epoch, it would withdraw every accepted SAMPLE.
+func TestADiskThatIsLostBeforeTheUpgradeKnowsItsLastSample(t *testing.T) {
+	restingUnder(t, fsm.Version-1, func(t *testing.T, w *gatewayUnderTest) {
+		w.accept(t, 2)
+		w.path = filepath.Join(t.TempDir(), "new.db")
+		w.atRest(t)
+		loss, _, err := w.Store.Loss()
+		must.OK(t, err)
+		must.Equal(t, loss.Until >= firstEpoch+2, true)
+	})
+}
+
 // TestAPatientWhoWasElsewhere moves a patient to another gateway and back under protocol version 6. This
 // gateway's earlier commitments are no longer the current chain, and are lost after the upgrade.
 func TestAPatientWhoWasElsewhere(t *testing.T) {

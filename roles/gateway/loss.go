@@ -17,12 +17,9 @@ func (g *Gateway) decideLoss(ctx context.Context) error {
 	if err := g.CatchUp(ctx); err != nil {
 		return err
 	}
-	var last uint64
-	if g.ledgerSatisfies(commitsEnabled) {
-		var err error
-		if last, _, err = g.committer.fetchHeads(ctx, nil); err != nil {
-			return err
-		}
+	last, err := lastAccepted(g.Ledger, func() (uint64, []Committed, error) { return g.committer.fetchHeads(ctx, nil) })
+	if err != nil {
+		return err
 	}
 	var loss store.Loss
 	now := g.Config.Clock.Now().Unix() / record.WindowGrain
@@ -37,4 +34,14 @@ func (g *Gateway) decideLoss(ctx context.Context) error {
 		g.Config.Log.Warn("gateway.db replaces an earlier one: answers state the time that it lacks as lost", "until_epoch", loss.Until)
 	}
 	return g.Store.DecideLoss(loss)
+}
+
+// lastAccepted returns the epoch of the gateway's newest accepted SAMPLE, or 0. A ledger that awaits
+// its upgrade has such SAMPLEs too, although the gateway adds none to it.
+func lastAccepted(ledger Ledger, fetch func() (uint64, []Committed, error)) (last uint64, err error) {
+	var hasProofs bool
+	if ledger.View(func(s *fsm.State) { hasProofs = s.Proofs() }); hasProofs {
+		last, _, err = fetch()
+	}
+	return last, err
 }
