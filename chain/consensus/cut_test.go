@@ -163,6 +163,21 @@ func TestOnlyALedgerWithBarriersHasTheLongCommitTimeout(t *testing.T) {
 	}
 }
 
+// TestAPendingChangeOfVerifiersDoesNotHoldUpTheUpgrade checks that only a ledger that awaits its
+// upgrade is filled up to the change's size.
+func TestAPendingChangeOfVerifiersDoesNotHoldUpTheUpgrade(t *testing.T) {
+	t.Parallel()
+	for protocol, isFilled := range map[int]bool{fsm.Version: false, fsm.Version - 1: true} {
+		h := started(t, fsmtest.Options{Protocol: protocol}, nil)
+		size := h.node(h.leader()).Size() + 20
+		h.submit("v1", h.replace("v4", ledgertest.Newcomer(5), 1, func(b *record.RosterBody) { b.Effective = &size }))
+		if isFilled {
+			h.eventually("the change's size", func() bool { return h.node("v1").Size() >= size })
+		}
+		h.node("v1").View(func(s *fsm.State) { must.Equal(t, delaysUpgrade(s), false) })
+	}
+}
+
 // TestObserve checks that a record that advances a query requests a CUT, that
 // the CUT clears the request, and that every CUT is queued for signing.
 func TestObserve(t *testing.T) {
