@@ -37,6 +37,10 @@ func TestStatusNamesTheNodesToUpdate(t *testing.T) {
 	before := withBuilds(older, older, older)
 	must.HasSuffix(t, before.protocolNote(), fmt.Sprintf("too old for protocol version %d: verifier/v2, gateway/gw-2", fsm.Version))
 
+	left := withBuilds(fsm.Version, older, fsm.Version)
+	left.Nodes[1].Health = "no leader"
+	must.Equal(t, left.firstRemedy(), "install the newest statnet on the machine of v2, and restart it")
+
 	for _, gateway := range []int{older, 0} { // releases up to 0.3 name no version in their calls
 		after := withBuilds(fsm.Version, fsm.Version, gateway)
 		must.Equal(t, after.listUnhealthy(), "gateway/gw-2 "+wire.GatewayTooOld)
