@@ -9,6 +9,7 @@ import (
 
 	"statnet/ecg/ble/radio"
 	"statnet/internal/cli"
+	"statnet/internal/host"
 )
 
 // frames is the descriptor to which the child writes frames. Standard output is left to the
@@ -33,6 +34,9 @@ func runRadio(ctx context.Context, out *os.File) error {
 	if info, err := out.Stat(); err != nil || info.Mode()&(os.ModeNamedPipe|os.ModeSocket) == 0 {
 		return cli.Usagef("statnet gateway --help", "statnet radio: descriptor %d is not a pipe: a gateway starts this command", frames)
 	}
+	// A gateway that runs as root starts its child with all capabilities. Only a build with cgo
+	// cannot drop them, of which the gateway has warned.
+	_ = host.DropCapabilities()
 	err := radio.Run(ctx, os.Stdin, out)
 	var exit *radio.ExitError
 	if errors.As(err, &exit) {
