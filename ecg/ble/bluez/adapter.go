@@ -58,9 +58,8 @@ type State struct {
 	BlueZ    string // version, such as "5.66"; empty if main.conf overrides the device ID
 }
 
-// Open returns the adapter with a name or an address, or for ble.FirstAdapter the lowest number,
-// preferring adapters that rfkill does not block. It changes nothing and never starts bluetoothd.
-// The caller closes the adapter.
+// Open returns the adapter with a name or an address, or the one that [ble.FirstAdapter] or
+// [ble.NewestAdapter] selects. It changes nothing and never starts bluetoothd. The caller closes the adapter.
 func Open(ctx context.Context, adapter string) (*Adapter, error) {
 	b, err := connectBus(ctx)
 	if err != nil {
@@ -82,11 +81,19 @@ func findAdapter(ctx context.Context, b bus, adapter string, isBlocked func(hcid
 	if address, err := ble.ParseAddress(adapter); err == nil {
 		adapter = address.String()
 	}
-	rank := func(number int) int {
-		if isBlocked(hcidev.Device(number)) {
-			return number + math.MaxUint8 + 1
+	isRule := adapter == ble.FirstAdapter || adapter == ble.NewestAdapter
+	rank := func(number int, path dbus.ObjectPath) int { // the lowest wins
+		const step = math.MaxUint8 + 1
+		r := number
+		if adapter == ble.NewestAdapter {
+			r = math.MaxUint8 - number
+		} else if !hasBond(all, path) { // a bond works only on its adapter, even if that is blocked for now
+			r += 2 * step
 		}
-		return number
+		if isBlocked(hcidev.Device(number)) {
+			r += step
+		}
+		return r
 	}
 	var present []string
 	for path, o := range all {
@@ -97,7 +104,7 @@ func findAdapter(ctx context.Context, b bus, adapter string, isBlocked func(hcid
 			continue
 		}
 		present = append(present, fmt.Sprintf("%s (%s)", address, name))
-		if (adapter == ble.FirstAdapter || adapter == name || adapter == address.String()) && (a.Number < 0 || rank(number) < rank(a.Number)) {
+		if (isRule || adapter == name || adapter == address.String()) && (a.Number < 0 || rank(number, path) < rank(a.Number, a.path)) {
 			a.Number, a.Address, a.path = number, address, path
 		}
 	}
@@ -109,6 +116,16 @@ func findAdapter(ctx context.Context, b bus, adapter string, isBlocked func(hcid
 		return nil, fmt.Errorf("%w: %s; it has %s", ErrNoAdapter, adapter, strings.Join(present, ", "))
 	}
 	return a, nil
+}
+
+// hasBond reports whether the adapter at path has a bond with any device.
+func hasBond(all objects, path dbus.ObjectPath) bool {
+	for _, o := range all {
+		if device := o[deviceInterface]; get[dbus.ObjectPath](device, "Adapter") == path && isBonded(device) {
+			return true
+		}
+	}
+	return false
 }
 
 // Close ends the connection to bluetoothd. Open channels are not affected.

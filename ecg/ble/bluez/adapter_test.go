@@ -3,11 +3,14 @@ package bluez
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/godbus/dbus/v5"
 
 	"statnet/ecg/ble"
 	"statnet/ecg/ble/hcidev"
@@ -51,7 +54,7 @@ func TestFindAdapter(t *testing.T) {
 	}
 }
 
-func TestTheFirstAdapterIsNotABlockedOne(t *testing.T) {
+func TestARuleSelectsTheAdapter(t *testing.T) {
 	d, _ := newDaemon(t)
 	d.more = objects{"/org/bluez/hci12": {adapterInterface: variants(map[string]any{"Address": "00:AA:01:00:00:12"})}}
 	for _, tt := range []struct {
@@ -61,11 +64,21 @@ func TestTheFirstAdapterIsNotABlockedOne(t *testing.T) {
 	}{
 		{ble.FirstAdapter, []hcidev.Device{0}, 12},
 		{ble.FirstAdapter, []hcidev.Device{0, 12}, 0},
+		{ble.NewestAdapter, nil, 12},
+		{ble.NewestAdapter, []hcidev.Device{12}, 0},
 		{"hci0", []hcidev.Device{0}, 0},
 	} {
 		got, err := findAdapter(t.Context(), d, tt.adapter, blocked(tt.blocked...))
 		must.OK(t, err)
 		must.Equal(t, got.Number, tt.want)
+	}
+
+	d.bond()
+	for _, number := range []int{0, 12} {
+		d.device["Adapter"] = dbus.ObjectPath(fmt.Sprint("/org/bluez/hci", number))
+		got, err := findAdapter(t.Context(), d, ble.FirstAdapter, blocked(hcidev.Device(number)))
+		must.OK(t, err)
+		must.Equal(t, got.Number, number)
 	}
 }
 
