@@ -34,7 +34,8 @@ func parseDevice(path dbus.ObjectPath, p properties) (Device, bool) {
 		RSSI: int(get[int16](p, "RSSI")), Connected: get[bool](p, "Connected"), held: get[bool](p, "ServicesResolved")}
 	_, d.Heard = p["RSSI"]
 	// Paired is also true after a pairing whose key is not stored. BlueZ before 5.65 has no Bonded.
-	d.Bonded = isBonded(p)
+	_, hasBonded := p["Bonded"]
+	d.Bonded = get[bool](p, "Bonded") || !hasBonded && get[bool](p, "Paired")
 	for _, text := range get[[]string](p, "UUIDs") {
 		if short, ok := strings.CutSuffix(text, "-0000-1000-8000-00805f9b34fb"); ok && strings.HasPrefix(short, "0000") {
 			text = short[4:] // the only spelling that ParseUUID accepts for an assigned number
@@ -129,9 +130,4 @@ func (a *Adapter) reportDevices(ctx context.Context, report func(Device) bool) e
 		}
 	}
 	return nil
-}
-
-func isBonded(device properties) bool {
-	_, hasBonded := device["Bonded"]
-	return get[bool](device, "Bonded") || !hasBonded && get[bool](device, "Paired")
 }
