@@ -8,12 +8,12 @@ import (
 
 // Before 0.12 a gateway could take its adapter by raw HCI. Its drop-in stops bluetoothd whenever the
 // gateway starts, and creates a directory that keeps bluetoothd from starting. The package removes
-// both, but they stay where only the program was replaced. The unit of 0.3 has those lines itself.
+// both, but they stay where only the program was replaced. The units of 0.3 and earlier have such lines themselves.
 const (
 	RawHCIDropIn = "/etc/systemd/system/statnet-gateway.service.d/10-raw-hci.conf"
 	rawHCILock   = "/run/statnet-radio"
 
-	mendUnit = "sudo find /etc/systemd /lib/systemd -type f -name statnet-gateway.service -exec sed -i -e /statnet-radio/d -e /stop.bluetooth/d {} +"
+	mendUnit = "sudo find /etc/systemd /lib/systemd -type f -name statnet-gateway.service -exec sed -i -e /statnet-radio/d -e /stop.bluetooth/d -e /^Conflicts=bluetooth/d {} +"
 )
 
 // BlocksBluetoothd reports whether that drop-in or its directory may be present. root is where /etc

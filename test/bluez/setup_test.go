@@ -45,7 +45,6 @@ func TestUnpairedStrap(t *testing.T) {
 	check(t, unless(!m.hasKey(guarded), "patch test has paired with the strap"))
 
 	installGateway(t, first.entry(open, ""))
-	replaceInFile(t, nodeFile, `(?m)^radio: .*`, "radio: {stack: kernel}") // or it would take the newest adapter, which is a strap's
 	shell(t, "systemctl start statnet-gateway")
 	first.awaitBeats(t).wantNoLoss(t)
 	first.awaitStatus(t, "is connected without encryption", func(s linkStatus) bool { return s.Up && !s.Encrypted })

@@ -11,7 +11,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -82,18 +81,11 @@ func findAdapter(ctx context.Context, b bus, adapter string, isBlocked func(hcid
 		adapter = address.String()
 	}
 	isRule := adapter == ble.FirstAdapter || adapter == ble.NewestAdapter
-	rank := func(number int, path dbus.ObjectPath) int { // the lowest wins
-		const step = math.MaxUint8 + 1
-		r := number
-		if adapter == ble.NewestAdapter {
-			r = math.MaxUint8 - number
-		} else if !hasBond(all, path) { // a bond works only on its adapter, even if that is blocked for now
-			r += 2 * step
+	rank := func(number int) int { // the lowest wins
+		if adapter == ble.NewestAdapter && !isBlocked(hcidev.Device(number)) {
+			return -number - 1
 		}
-		if isBlocked(hcidev.Device(number)) {
-			r += step
-		}
-		return r
+		return number
 	}
 	var present []string
 	for path, o := range all {
@@ -104,7 +96,7 @@ func findAdapter(ctx context.Context, b bus, adapter string, isBlocked func(hcid
 			continue
 		}
 		present = append(present, fmt.Sprintf("%s (%s)", address, name))
-		if (isRule || adapter == name || adapter == address.String()) && (a.Number < 0 || rank(number, path) < rank(a.Number, a.path)) {
+		if (isRule || adapter == name || adapter == address.String()) && (a.Number < 0 || rank(number) < rank(a.Number)) {
 			a.Number, a.Address, a.path = number, address, path
 		}
 	}
@@ -116,16 +108,6 @@ func findAdapter(ctx context.Context, b bus, adapter string, isBlocked func(hcid
 		return nil, fmt.Errorf("%w: %s; it has %s", ErrNoAdapter, adapter, strings.Join(present, ", "))
 	}
 	return a, nil
-}
-
-// hasBond reports whether the adapter at path has a bond with any device.
-func hasBond(all objects, path dbus.ObjectPath) bool {
-	for _, o := range all {
-		if device := o[deviceInterface]; get[dbus.ObjectPath](device, "Adapter") == path && isBonded(device) {
-			return true
-		}
-	}
-	return false
 }
 
 // Close ends the connection to bluetoothd. Open channels are not affected.

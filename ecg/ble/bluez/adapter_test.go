@@ -3,14 +3,11 @@ package bluez
 import (
 	"context"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/godbus/dbus/v5"
 
 	"statnet/ecg/ble"
 	"statnet/ecg/ble/hcidev"
@@ -62,8 +59,8 @@ func TestARuleSelectsTheAdapter(t *testing.T) {
 		blocked []hcidev.Device
 		want    int
 	}{
-		{ble.FirstAdapter, []hcidev.Device{0}, 12},
-		{ble.FirstAdapter, []hcidev.Device{0, 12}, 0},
+		{ble.FirstAdapter, []hcidev.Device{0}, 0}, // it has the keys
+		{ble.NewestAdapter, []hcidev.Device{0, 12}, 0},
 		{ble.NewestAdapter, nil, 12},
 		{ble.NewestAdapter, []hcidev.Device{12}, 0},
 		{"hci0", []hcidev.Device{0}, 0},
@@ -71,14 +68,6 @@ func TestARuleSelectsTheAdapter(t *testing.T) {
 		got, err := findAdapter(t.Context(), d, tt.adapter, blocked(tt.blocked...))
 		must.OK(t, err)
 		must.Equal(t, got.Number, tt.want)
-	}
-
-	d.bond()
-	for _, number := range []int{0, 12} {
-		d.device["Adapter"] = dbus.ObjectPath(fmt.Sprint("/org/bluez/hci", number))
-		got, err := findAdapter(t.Context(), d, ble.FirstAdapter, blocked(hcidev.Device(number)))
-		must.OK(t, err)
-		must.Equal(t, got.Number, number)
 	}
 }
 

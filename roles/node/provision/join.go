@@ -49,6 +49,9 @@ func WriteJoined(dir string, j Joined) error {
 	if j.AutoCeremony {
 		n.Proofs.Ceremony = config.CeremonyAuto
 	}
+	if n.Role == config.RoleGateway {
+		n.Radio.Stack = config.StackKernel
+	}
 	n = n.WithDefaults()
 	if err := writeNodeFiles(dir, &n, j.Patients, map[string][]byte{
 		n.Keys.Root: j.Root, n.Keys.Certificate: j.Certificate, ClusterFile: j.Cluster, GenesisFile: j.Genesis,
