@@ -1,6 +1,7 @@
 package host
 
 import (
+	"bytes"
 	"errors"
 	"io/fs"
 	"os"
@@ -12,16 +13,18 @@ import (
 const (
 	RawHCIDropIn = "/etc/systemd/system/statnet-gateway.service.d/10-raw-hci.conf"
 	rawHCILock   = "/run/statnet-radio"
+	ownUnit      = "/etc/systemd/system/statnet-gateway.service" // where users of 0.1 have put it
 
 	mendUnit = "sudo find /etc/systemd /lib/systemd -type f -name statnet-gateway.service -exec sed -i -e /statnet-radio/d -e /stop.bluetooth/d -e /^Conflicts=bluetooth/d {} +"
 )
 
-// BlocksBluetoothd reports whether that drop-in or its directory may be present. root is where /etc
+// BlocksBluetoothd reports whether that drop-in, its directory or such a unit may be present. root is where /etc
 // and /run are, and "" outside tests.
 func BlocksBluetoothd(root string) bool {
 	_, dropIn := os.Stat(root + RawHCIDropIn)
 	_, lock := os.Stat(root + rawHCILock)
-	return !errors.Is(dropIn, fs.ErrNotExist) || !errors.Is(lock, fs.ErrNotExist)
+	unit, _ := os.ReadFile(root + ownUnit) // most machines have none
+	return !errors.Is(dropIn, fs.ErrNotExist) || !errors.Is(lock, fs.ErrNotExist) || bytes.Contains(unit, []byte("\nConflicts=bluetooth"))
 }
 
 // BluetoothdRemedy returns the commands that start bluetoothd, now and at every boot. A running

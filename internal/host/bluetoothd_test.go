@@ -2,6 +2,7 @@ package host
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -14,5 +15,14 @@ func TestEitherRemainderOfRawHCIIsRemoved(t *testing.T) {
 		must.OK(t, os.MkdirAll(root+path, 0o755))
 		remedy := BluetoothdRemedy(BlocksBluetoothd(root))
 		must.Equal(t, strings.Contains(remedy, RawHCIDropIn+" "+rawHCILock), want)
+	}
+}
+
+func TestAUnitThatConflictsWithBluetoothdBlocksIt(t *testing.T) {
+	root := t.TempDir()
+	must.OK(t, os.MkdirAll(filepath.Dir(root+ownUnit), 0o755))
+	for line, want := range map[string]bool{"Conflicts=bluetooth.service": true, "Wants=bluetooth.service": false} {
+		must.OK(t, os.WriteFile(root+ownUnit, []byte("[Unit]\n"+line+"\n"), 0o644))
+		must.Equal(t, BlocksBluetoothd(root), want)
 	}
 }
