@@ -200,6 +200,16 @@ func TestOtherKeysCannotUseAToken(t *testing.T) {
 	s.finish(t)
 }
 
+// The dangling link stands for a file that the operator deletes while the folder is read.
+func TestADeletedInvitationIsNoError(t *testing.T) {
+	testkit.NeedLinux(t, "a symbolic link")
+	dir := t.TempDir()
+	must.OK(t, os.Symlink("deleted", filepath.Join(dir, "b.example")))
+	all, err := invitations(dir).list()
+	must.OK(t, err)
+	must.Equal(t, len(all), 0)
+}
+
 func TestTheRegistrarRefusesWhatAMachineMayNotSend(t *testing.T) {
 	c, invited := idleCoordinator(t, studyFile(t))
 	serve(t, c, c.registrar())

@@ -56,6 +56,9 @@ func (dir invitations) list() (all []*invitation, err error) {
 			continue
 		}
 		i, err := dir.read(e.Name())
+		if errors.Is(err, fs.ErrNotExist) { // the operator has just deleted it, to replace its token
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}
