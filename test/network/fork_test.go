@@ -3,7 +3,6 @@ package network
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -75,8 +74,8 @@ func TestEarlyDecryptionAndSecondLedger(t *testing.T) {
 	}
 	heard(t, n, "s1", `alone, before the TALLY" hears=done`, `to hand that share in" hears="`)
 	const evidence = `msg="a node contradicts itself" accused=verifier/v1`
-	ask(t, n, n.Request(stat.Variance, stat.RR)) // by then they have compared
-	if i := slices.IndexFunc([]string{"v2", "v3", "v4"}, func(v string) bool { return !strings.Contains(n.Logs(v), evidence) }); i >= 0 {
-		t.Errorf("v%d has no evidence against v1", i+2)
+	ask(t, n, n.Request(stat.Variance, stat.RR)) // which has them compare
+	for _, v := range []string{"v2", "v3", "v4"} {
+		heard(t, n, v, evidence)
 	}
 }

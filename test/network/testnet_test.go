@@ -3,6 +3,7 @@ package network
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -73,9 +74,8 @@ func code(t *testing.T, a *querier.Result, err error, want cli.Code, words ...st
 func heard(t *testing.T, n *Net, id string, words ...string) {
 	t.Helper()
 	for _, w := range words {
-		if !strings.Contains(n.Logs(id), w) {
-			t.Errorf("%s did not try, or hear, %q", id, w)
-		}
+		// A cheat logs its refusal when that arrives, which may be after the query's result.
+		testkit.Eventually(t, fmt.Sprintf("%s tries, or hears, %q", id, w), func() bool { return strings.Contains(n.Logs(id), w) })
 	}
 }
 
