@@ -98,6 +98,30 @@ func TestANoticeStaysPendingUntilItIsAccepted(t *testing.T) {
 	}
 }
 
+func TestARefusedTextHoldsBackNoOtherNotice(t *testing.T) {
+	for _, status := range []int{400, 403, 413, 422, 451} {
+		e := newEndpoint(t, answering(status))
+		w := newWard(t)
+		w.channel = e
+		w.state.Pending = []notice{{At: w.clock, Text: "First."}, {At: w.clock, Text: "Second."}}
+		w.deliver(t.Context())
+		must.Equal(t, e.received(), []string{"home.example: " + refusedText, "home.example: Second."})
+		must.Contains(t, w.logged.String(), "First.")
+	}
+}
+
+func TestAServiceThatRefusesEveryTextLosesNoNotice(t *testing.T) {
+	e := newEndpoint(t, answering(http.StatusBadRequest), answering(http.StatusBadRequest))
+	w := newWard(t)
+	w.channel = e
+	w.state.Pending = []notice{{At: w.clock, Text: "First."}}
+	w.deliver(t.Context())
+	must.Equal(t, len(w.state.Pending), 1)
+	w.clock = w.clock.Add(second)
+	w.deliver(t.Context())
+	must.Equal(t, e.received(), []string{"home.example: First."})
+}
+
 func TestAHangIsAFailure(t *testing.T) {
 	e := newEndpoint(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	hook := e.channel.(webhook)
