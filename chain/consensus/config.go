@@ -101,5 +101,6 @@ type Peers interface {
 	// repair.
 	Checkpoint(ctx context.Context, id string) ([]byte, error)
 	// Blob returns a blob of at most limit bytes, for a repair. It may take a minute.
+	// The error is blob.ErrNotFound only if verifier id says that it has no such blob.
 	Blob(ctx context.Context, id string, digest []byte, limit int64) ([]byte, error)
 }

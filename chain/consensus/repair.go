@@ -3,6 +3,7 @@ package consensus
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -24,6 +25,7 @@ type RepairReport struct {
 	Checked int      // blobs whose digest was verified
 	Fetched int      // blobs fetched from peers
 	Lost    []string // digests of blobs that were damaged here and that no peer has
+	Awaited []string // digests of blobs that are damaged or missing here, and that a silent peer may have
 }
 
 // ErrIrreparable reports damage to the record of this verifier's votes or
@@ -153,26 +155,39 @@ func (r *repairer) repairBlobs(ctx context.Context, n *Node) error {
 		return err
 	}
 	for d := range wanted {
-		if _, here := n.blobs.Has(d); !here && n.fetchBlob(ctx, d) {
+		if _, here := n.blobs.Has(d); here {
+			continue
+		}
+		switch err := n.fetchBlob(ctx, d); {
+		case err == nil:
 			r.done.Fetched++
-			delete(damaged, d)
+		case errors.Is(err, ErrNoPeer):
+			r.done.Awaited = append(r.done.Awaited, fmt.Sprintf("%x", d))
+		case !errors.Is(err, blob.ErrNotFound):
+			return err
+		case damaged[d]:
+			r.done.Lost = append(r.done.Lost, fmt.Sprintf("%x", d))
 		}
 	}
-	for d := range damaged {
-		r.done.Lost = append(r.done.Lost, fmt.Sprintf("%x", d))
-	}
 	slices.Sort(r.done.Lost)
+	slices.Sort(r.done.Awaited)
 	return ctx.Err()
 }
 
-func (n *Node) fetchBlob(ctx context.Context, d blob.Digest) bool {
+// fetchBlob stores a peer's copy of a blob. It returns [blob.ErrNotFound] only if every peer says that it
+// has none, and [ErrNoPeer] if one gives no such answer.
+func (n *Node) fetchBlob(ctx context.Context, d blob.Digest) error {
+	outcome := blob.ErrNotFound
 	for _, v := range n.others() {
 		call, cancel := context.WithTimeout(ctx, ledger.CallTimeout)
 		data, err := n.cfg.Peers.Blob(call, v.ID, d[:], blob.MaxBlob)
 		cancel()
-		if err == nil && n.blobs.Put(d, data) == nil {
-			return true
+		switch {
+		case err == nil && sha256.Sum256(data) == d:
+			return n.blobs.Put(d, data)
+		case !errors.Is(err, blob.ErrNotFound):
+			outcome = ErrNoPeer
 		}
 	}
-	return false
+	return outcome
 }

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"path/filepath"
@@ -128,19 +129,43 @@ func TestBlobsOfAFailedKeyGenerationGo(t *testing.T) {
 	}
 }
 
-// TestLostBlobs checks that a repair reports the damaged blobs that no peer
-// has.
-func TestLostBlobs(t *testing.T) {
+// blobless is a set of peers that answer, but have no blob.
+type blobless struct{ told }
+
+func (blobless) Blob(context.Context, string, []byte, int64) ([]byte, error) {
+	return nil, blob.ErrNotFound
+}
+
+func TestADamagedBlobIsLostOnlyIfEveryPeerLacksIt(t *testing.T) {
 	t.Parallel()
-	n := stillWithFiles(t, fsmtest.New(t, fsmtest.Options{}))
-	for _, text := range []string{"whole", "broken"} {
-		must.OK(t, n.blobs.Put(sha256.Sum256([]byte(text)), []byte(text)))
+	broken := fmt.Sprintf("%x", sha256.Sum256([]byte("broken")))
+	for peers, want := range map[Peers]RepairReport{
+		new(blobless): {Checked: 2, Lost: []string{broken}},
+		new(told):     {Checked: 2, Awaited: []string{broken}},
+	} {
+		n := stillWithFiles(t, fsmtest.New(t, fsmtest.Options{}))
+		n.cfg.Peers = peers
+		for _, text := range []string{"whole", "broken"} {
+			must.OK(t, n.blobs.Put(sha256.Sum256([]byte(text)), []byte(text)))
+		}
+		testkit.Write(t, filepath.Join(n.file("blobs"), broken[:2], broken[2:]), "other!")
+		r := &repairer{done: new(RepairReport)}
+		must.OK(t, r.repairBlobs(t.Context(), n))
+		must.Equal(t, *r.done, want)
 	}
-	lost := fmt.Sprintf("%x", sha256.Sum256([]byte("broken")))
-	testkit.Write(t, filepath.Join(n.file("blobs"), lost[:2], lost[2:]), "other!")
-	r := &repairer{done: new(RepairReport)}
-	must.OK(t, r.repairBlobs(t.Context(), n))
-	if r.done.Checked != 2 || r.done.Fetched != 0 || !slices.Equal(r.done.Lost, []string{lost}) {
-		t.Errorf("repaired %+v, want two checked and %s lost", r.done, lost)
+}
+
+// TestAMissingBlobIsAwaited has the state after a repair that has deleted a damaged blob, and reached no peer.
+func TestAMissingBlobIsAwaited(t *testing.T) {
+	t.Parallel()
+	l := fsmtest.New(t, fsmtest.Options{})
+	l.Keygen()
+	for peers, isAwaited := range map[Peers]bool{new(blobless): false, new(told): true} {
+		n := stillWithFiles(t, l)
+		n.cfg.Peers = peers
+		r := &repairer{done: new(RepairReport)}
+		must.OK(t, r.repairBlobs(t.Context(), n))
+		must.Equal(t, len(r.done.Awaited) > 0, isAwaited)
+		must.Equal(t, r.done.Lost, nil)
 	}
 }

@@ -1,6 +1,7 @@
 package verifier
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,9 +41,22 @@ command then prints the steps.`,
 			if err != nil {
 				return explainRepair(n, err)
 			}
-			return cli.Print(cmd.OutOrStdout(), setup.Globals.Output, repairOutput(done), repairRows(done))
+			return cmp.Or(cli.Print(cmd.OutOrStdout(), setup.Globals.Output, repairOutput(done), repairRows(done)), explainMissingBlobs(n, done))
 		},
 	}
+}
+
+// explainMissingBlobs returns an error unless the repair has left every blob whole.
+func explainMissingBlobs(n *node.Node, done consensus.RepairReport) error {
+	switch {
+	case len(done.Awaited) > 0:
+		return explainRepair(n, fmt.Errorf("%w: this one still lacks %s", consensus.ErrNoPeer, cli.Count(len(done.Awaited), "blob")))
+	case len(done.Lost) > 0:
+		return &cli.Error{Code: cli.Partial, What: "repair " + n.Config.Path() + ": lost " + cli.Count(len(done.Lost), "blob"),
+			Cause: "no other verifier has a copy, so only a saved receipt still has all proofs of the affected query",
+			Next:  "start the verifier, which needs no further repair"}
+	}
+	return nil
 }
 
 func repair(ctx context.Context, n *node.Node) (consensus.RepairReport, error) {
@@ -86,7 +100,7 @@ type Repairs struct {
 	Leaves  uint64   `json:"leaves,omitempty"` // size of the rebuilt ledger.db
 	Checked int      `json:"blobs_checked"`
 	Fetched int      `json:"blobs_fetched"`
-	Lost    []string `json:"blobs_lost,omitempty"` // damaged here and unavailable from every peer
+	Lost    []string `json:"blobs_lost,omitempty"` // damaged here, and every peer says that it has none
 }
 
 func repairOutput(d consensus.RepairReport) Repairs {
@@ -103,6 +117,9 @@ func repairRows(d consensus.RepairReport) cli.Rows {
 	rows.Add("signer.journal", "whole")
 	rows.Add("ledger.db", ledger)
 	rows.Add("blobs", fmt.Sprintf("%d checked, %d fetched", d.Checked, d.Fetched))
+	if len(d.Awaited) > 0 {
+		rows.Add("blobs", fmt.Sprintf("%d not fetched, because a peer did not answer", len(d.Awaited)))
+	}
 	for _, l := range d.Lost {
 		rows.Add("blobs", "lost: "+l)
 	}
