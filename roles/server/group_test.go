@@ -165,8 +165,8 @@ func TestTheNextKeyIsMadeInTime(t *testing.T) {
 		begins bool
 	}{
 		{"the first", nil, true, true},
-		{"33 openings left", &fsm.Key{Generation: 1, Status: fsm.KeyActive, Reserved: he.MaxDecryptions - 33}, true, false},
-		{"32 openings left", &fsm.Key{Generation: 1, Status: fsm.KeyActive, Reserved: he.MaxDecryptions - 32}, true, true},
+		{"33 openings left", &fsm.Key{Generation: 1, StartedMS: w.ledger.NowMS, Status: fsm.KeyActive, Reserved: he.MaxDecryptions - 33}, true, false},
+		{"32 openings left", &fsm.Key{Generation: 1, StartedMS: w.ledger.NowMS, Status: fsm.KeyActive, Reserved: he.MaxDecryptions - 32}, true, true},
 		{"given up", &fsm.Key{Status: fsm.KeyAborted}, true, true},
 		{"running for too long", &fsm.Key{Status: fsm.KeyRunning}, true, true},
 	} {

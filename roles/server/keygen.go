@@ -20,6 +20,10 @@ import (
 // that queries continue without a pause.
 const spareDecryptions = 32
 
+// keyLifetime is the age at which a collective key is replaced. It bounds the ciphertexts that a thief of
+// the servers' disks can decrypt, because the sub-keys of earlier keys are erased.
+const keyLifetime = 30 * 24 * time.Hour
+
 // runKeygen takes part in every distributed key generation until ctx is done. The rounds are:
 //
 //  1. Commit to a nonce.
@@ -45,16 +49,16 @@ func (s *Server) runKeygen(ctx context.Context) error {
 		var used []*fsm.Key
 		var member bool
 		var manifest record.Hash
-		var retired uint64
+		var unused uint64
 		s.Ledger.View(func(st *fsm.State) {
 			size = st.Size()
 			latest, _ = st.LatestKey()
 			next, free = st.NextKeyGeneration()
 			used = keysInUse(st)
-			manifest, retired = st.Manifest(), st.RetiredThrough()
+			manifest, unused = st.Manifest(), unusedThrough(st, used)
 			_, member = st.RecordKey(s.path())
 		})
-		g.eraseRetired(retired)
+		g.erase(unused)
 		if size > 0 && member { // a replacement takes no part in its predecessor's keys
 			s.requestProofKeys()
 			g.activateKeys(ctx, used)
@@ -73,11 +77,11 @@ type generator struct {
 	s          *Server
 	revealedAt map[uint64]time.Time // by generation, when all sub-keys were first seen revealed
 	lost       uint64               // newest generation whose share this server has lost
-	erased     uint64               // newest retired generation whose secrets were erased
+	erased     uint64               // newest generation whose secrets were erased
 }
 
 // advance submits this server's next record, if one is due. It starts a new generation if there is
-// no usable key, the key is nearly used up, this server has lost its share, or the key's shares
+// no usable key, the key is nearly used up or old, this server has lost its share, or the key's shares
 // are not proven with the cluster's current proof keys, which manifest names.
 func (g *generator) advance(ctx context.Context, latest *fsm.Key, next uint64, free bool, manifest record.Hash) error {
 	switch {
@@ -91,7 +95,8 @@ func (g *generator) advance(ctx context.Context, latest *fsm.Key, next uint64, f
 	nearlyUsedUp := latest.Reserved+spareDecryptions >= he.MaxDecryptions
 	shareLost := latest.Generation == g.lost
 	outdated := latest.Proofs != manifest
-	if nearlyUsedUp || shareLost || outdated {
+	isOld := latest.Reserved > 0 && g.s.Now().Sub(time.UnixMilli(int64(latest.StartedMS))) > keyLifetime
+	if nearlyUsedUp || isOld || shareLost || outdated {
 		return g.commitNonce(ctx, next)
 	}
 	return nil

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,6 +28,15 @@ func keysInUse(st *fsm.State) (used []*fsm.Key) {
 	return used
 }
 
+// unusedThrough returns the newest key generation up to which no key decrypts anything again. A new query
+// names the current key, so those before the oldest one in use are finished.
+func unusedThrough(st *fsm.State, used []*fsm.Key) uint64 {
+	if len(used) == 0 {
+		return st.RetiredThrough()
+	}
+	return slices.MinFunc(used, func(a, b *fsm.Key) int { return cmp.Compare(a.Generation, b.Generation) }).Generation - 1
+}
+
 // activateKeys builds the missing decryptors, for a key that has just become active or, after a
 // restart, for every key in use. A failure blocks neither the other keys nor the generation of the
 // next one. A share that was lost with the disk cannot be recovered, so the server then starts a
@@ -45,9 +55,9 @@ func (g *generator) activateKeys(ctx context.Context, used []*fsm.Key) {
 	}
 }
 
-// eraseRetired destroys this server's sub-keys of all generations up to the given one, in memory and
-// on disk. Together with the replaced server's disk they could decrypt old ciphertexts.
-func (g *generator) eraseRetired(through uint64) {
+// erase destroys this server's sub-keys of all generations up to the given one, in memory and on disk.
+// Together with another server's disk they could decrypt the stored answers of single gateways.
+func (g *generator) erase(through uint64) {
 	if through <= g.erased {
 		return
 	}
@@ -67,7 +77,7 @@ func (g *generator) eraseRetired(through uint64) {
 		decryptor.Close() // it waits for a share in progress, which takes s.mu
 	}
 	if err := s.Vault.eraseThrough(through); err != nil {
-		s.Log.Error("retired sub-keys are not erased; the next start tries again", "err", err)
+		s.Log.Error("old sub-keys are not erased; the next start tries again", "err", err)
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"statnet/crypto/he"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 // realKey runs a key generation with real sub-keys and leaves this server its
@@ -40,6 +41,14 @@ func (w *serverUnderTest) realKey(t *testing.T) uint64 {
 // whatever the state of the newest generation, and continues that generation.
 func TestRestartDuringAKeyRotation(t *testing.T) {
 	begin := func(w *serverUnderTest) { w.ledger.MustAll(w.ledger.KeygenRound(3, record.RoundCommit)[:1]) }
+	aged := func(days uint64, isAsked bool) func(*serverUnderTest) {
+		return func(w *serverUnderTest) {
+			if isAsked {
+				w.ledger.Ask(w.ledger.QueryRecord())
+			}
+			w.ledger.NowMS += days * 24 * 3600_000
+		}
+	}
 	empty := func(w *serverUnderTest) { w.Vault = newVault(t, t.TempDir()+"/new") }
 	for _, tt := range []struct {
 		name   string
@@ -61,6 +70,9 @@ func TestRestartDuringAKeyRotation(t *testing.T) {
 			w.ledger.Must("operator/op-1", w.ledger.Roster(record.RosterBody{Kind: record.RosterProofs, Manifest: bytes.Repeat([]byte{1}, 32)}))
 		}, false, true},
 		{"the key is in use", func(w *serverUnderTest) {}, false, false},
+		{"the key has been asked, and is 29 days old", aged(29, true), false, false},
+		{"the key has been asked, and is 31 days old", aged(31, true), false, true},
+		{"the key has never been asked, and is 31 days old", aged(31, false), false, false},
 		{"the next key was given up", func(w *serverUnderTest) {
 			w.ledger.KeygenUntil(3, record.RoundKey)
 			w.ledger.Must("server/s3", &record.KeyGen{Epoch: 3, Round: record.RoundComplaint, Set: 0b110, Digest: record.Hash{1}})
@@ -92,6 +104,20 @@ func TestRestartDuringAKeyRotation(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestTheSubKeysOfAnEarlierKeyAreErased(t *testing.T) {
+	w := newServerUnderTest(t, fsmtest.Options{})
+	old := w.realKey(t)
+	seed, err := w.Vault.get(bucketSeed, setKey(old, 0b011))
+	must.OK(t, err)
+	_ = w.runKeygen(t.Context()) // one turn: this ledger does not grow
+	must.Equal(t, bytes.Contains(testkit.Read(t, w.Vault.path), seed), true)
+
+	current := w.realKey(t)
+	_ = w.runKeygen(t.Context())
+	must.Equal(t, bytes.Contains(testkit.Read(t, w.Vault.path), seed), false)
+	must.Equal(t, []bool{w.decryptor(old) != nil, w.decryptor(current) != nil}, []bool{false, true})
 }
 
 // TestNothingIsPostedWithoutTheVault checks that a secret is on disk before the record that commits
