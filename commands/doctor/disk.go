@@ -7,17 +7,15 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/disk"
 	"statnet/internal/host"
 	"statnet/roles/node/health"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/verifier"
 )
 
-// Free bytes on a disk that no verifier uses.
-const (
-	minFreeDisk = 100 << 20 // with less, the next flush may fail
-	lowFreeDisk = 1 << 30
-)
+// lowFreeDisk is the free space below which the check warns of a disk that no verifier uses.
+const lowFreeDisk = 1 << 30
 
 func (d *Doctor) checkDisk() Line {
 	const check = "disk"
@@ -37,7 +35,7 @@ func (d *Doctor) checkDisk() Line {
 	switch {
 	case free < stops:
 		return Line{Fail, check, fmt.Sprintf("%s; a verifier refuses queries below %d MiB", found, stops>>20), health.DiskRemedy}
-	case free < minFreeDisk:
+	case free < disk.NearlyFull:
 		return Line{Fail, check, found, "free disk space, or move data_dir"}
 	case free < warns:
 		return Line{Warn, check, fmt.Sprintf("%s; a verifier will refuse queries below %d MiB", found, stops>>20), health.DiskRemedy}

@@ -23,6 +23,9 @@ import (
 	"strings"
 )
 
+// NearlyFull is the free space in bytes below which a node's next write may fail.
+const NearlyFull = 100 << 20
+
 // DamageError means that a file's content differs from what was written.
 type DamageError struct {
 	File   string

@@ -25,6 +25,9 @@ func TestFault(t *testing.T) {
 			w.collector = fakeCollector{collector: w.collector, status: intake.Status{Radio: &s}}
 		}
 	}
+	free := func(bytes int64) func(*gatewayUnderTest) {
+		return func(w *gatewayUnderTest) { w.FreeSpace = func() (int64, error) { return bytes, nil } }
+	}
 	for name, tt := range map[string]struct {
 		change func(*gatewayUnderTest)
 		want   string
@@ -38,6 +41,8 @@ func TestFault(t *testing.T) {
 			w.assigned = newAssigned(beforeSwap)
 			w.assigned.offered = Assignments{Patches: afterSwap, IsOutdated: true, Installed: beforeSwap}
 		}, "node.yaml has older assignments than the deposits"},
+		"room on its card":  {free(100 << 20), ""},
+		"a card that fills": {free(100<<20 - 1), "its SD card or disk is nearly full"},
 		"too old":           {func(w *gatewayUnderTest) { w.failures.stuck.Store(true) }, "too old for the ledger"},
 		"no collective key": {func(w *gatewayUnderTest) { w.failures.noCollectiveKey.Store(true) }, "cannot load the collective key"},
 		"no proving keys":   {func(w *gatewayUnderTest) { w.failures.noProvingKeys.Store(true) }, "cannot load the proving keys"},

@@ -77,7 +77,7 @@ func TestNoRemedyStartsANodeThatRuns(t *testing.T) {
 		"no leader", "halted: disk error", "the collective key is not generated yet", "has no key share of generation 2", "on fire",
 		chain.Updating, chain.DiskNearlyFull, chain.Diverged, chain.Restoring, clock.HealthWrong, clock.HealthStale,
 		wire.HealthTooOld, wire.HealthTooNew, wire.HealthNoLedger, wire.HealthNoAdapter, wire.HealthClockJumped, wire.HealthOldCopy,
-		wire.HealthDamagedStore, wire.HealthOldAssignments, suspendedHealth, rivalHealth, importing, notCommitted,
+		wire.HealthFullCard, wire.HealthDamagedStore, wire.HealthOldAssignments, suspendedHealth, rivalHealth, importing, notCommitted,
 	}
 	for name, c := range map[string]Cluster{
 		"separate machines":   {},
