@@ -12,6 +12,7 @@ func TestAFaultOfAPatchIsReportedOnceAtItsLine(t *testing.T) {
 		head   = "version: 1\nname: study.example\nhost: 127.0.0.1\ngateways:\n  - id: gw-1\n    patches:\n"
 		first  = "      - {id: patch-1, patient: a, source: {kind: rr, file: a.txt}}\n"
 		second = "      - {id: patch-2, patient: a, source: {kind: rr, file: b.txt}}\n"
+		radio  = "      - {id: patch-1, patient: a, address: \"c0:11:22:33:44:51\", address_type: random, profile: polar-pmd"
 		listed = first + second + "    patients: [a]\n"
 	)
 	for _, tt := range []struct {
@@ -24,6 +25,7 @@ func TestAFaultOfAPatchIsReportedOnceAtItsLine(t *testing.T) {
 		{first + "  - id: gw-2\n    patches:\n" + second, 10, "already has gateways[0].patches[0]"},
 		{strings.Replace(first, "rr", "edf", 1), 7, "synth, wfdb, rr"},
 		{strings.Replace(first, "patient: a", "patient: 007", 1), 7, `e.g. patient: "007"`},
+		{radio + "}\n", 7, "paired: required for a Bluetooth patch"},
 		{first + "cohorts: [{id: all, patients: [100]}]\n", 8, `e.g. patients: ["100"]`},
 	} {
 		_, err := ParseNewWard("study.yaml", []byte(head+tt.text))
@@ -34,4 +36,10 @@ func TestAFaultOfAPatchIsReportedOnceAtItsLine(t *testing.T) {
 	}
 	_, err := ParseWard("ward.yaml", []byte(head+listed)) // statnet 0.9 has created such wards
 	must.OK(t, err)
+	_, err = ParseWard("ward.yaml", []byte(head+radio+"}\n")) // and 0.11 such
+	must.OK(t, err)
+	for _, paired := range []string{"true", "false"} {
+		_, err = ParseNewWard("ward.yaml", []byte(head+radio+", paired: "+paired+"}\n"))
+		must.OK(t, err)
+	}
 }

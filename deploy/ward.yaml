@@ -23,7 +23,7 @@ servers: # threshold decryption takes two of three; fewer learn nothing
 gateways:
   - id: gw-1
     patches: # a gateway takes them from its own copy; "statnet patch scan" finds the addresses
-      # Without "paired: true" the radio link is not encrypted. With it, a patch records once it is paired.
+      # With "paired: true" the radio link is encrypted, and a patch records once it is paired.
       - {id: patch-1, patient: p-0001, address: "c0:11:22:33:44:51", address_type: random, profile: polar-pmd, paired: true}
       - {id: patch-2, patient: p-0002, address: "c0:11:22:33:44:52", address_type: random, profile: polar-pmd, paired: true}
   - id: gw-2

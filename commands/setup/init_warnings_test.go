@@ -15,6 +15,7 @@ import (
 // firstWard is a ward.yaml without a policy or an operator's host. Its recording is left open.
 const firstWard = `version: 1
 name: first.example
+proofs: manual
 verifiers: [{id: v1, host: 192.0.2.11}]
 servers: [{id: s1, host: 192.0.2.21}]
 gateways:

@@ -45,6 +45,7 @@ func writeHome(b *testing.B, build, dir string, patients int, to time.Time) {
 	initialise(draft, "--gateways", fmt.Sprint(gateways), "--patients", fmt.Sprint(patients), "--issuer=false", "--base-port", fmt.Sprint(harness.FreeBase(b)))
 	// The default budget allows five queries about a week in a day.
 	ward := strings.NewReplacer("course]", "course, ecg]", "budget: 1000", "budget: 100000").Replace(string(testkit.Read(b, draft, "ward.yaml")))
+	ward = strings.ReplaceAll(ward, "proofs: auto", "proofs: manual") // an older build has no flag --proofs
 	initialise(dir, "--file", testkit.Write(b, filepath.Join(draft, "ward.yaml"), ward))
 
 	origin := record.Origin("ward.example", testkit.Read(b, dir, "genesis.cbor"))

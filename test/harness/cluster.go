@@ -38,13 +38,13 @@ func NewCluster(t testing.TB, dir, build string) *Cluster {
 	return c
 }
 
-// Deploy writes a cluster with `statnet init` on ports that are free now.
+// Deploy writes a cluster without proofs with `statnet init`, on ports that are free now.
 func Deploy(t *testing.T, args ...string) *Cluster {
 	t.Helper()
-	return DeployAs(t, Binary, args...)
+	return DeployAs(t, Binary, append([]string{"--proofs=false"}, args...)...)
 }
 
-// DeployAs is [Deploy] with another build.
+// DeployAs is [Deploy] with another build, and with that build's default for proofs.
 func DeployAs(t *testing.T, build string, args ...string) *Cluster {
 	t.Helper()
 	c := NewCluster(t, filepath.Join(t.TempDir(), "ward"), build)

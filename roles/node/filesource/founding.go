@@ -36,7 +36,7 @@ func (c NewCluster) ReadFounder(runsHere func(gateway string) bool) (Undated, er
 			refused.add(r.patch, c.checkPeriod(r.patch.Patient, r.Period))
 		}
 	}
-	c.warnOfCopies(all)
+	refused.addCopies(all)
 	c.warnOfSmallCohorts()
 	c.warnOfMissingPatches(runsHere)
 	return Undated{c, all, runsHere}, refused.err(c.File)

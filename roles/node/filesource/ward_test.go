@@ -67,6 +67,13 @@ func (s *study) prepare() error {
 	return err
 }
 
+func (s *study) prepareRemote() error { return s.PrepareRemote(filepath.Join(s.dir, "ward")) }
+
+func (s *study) readFounder() error {
+	_, err := s.ReadFounder(func(string) bool { return true })
+	return err
+}
+
 // refusal returns the text of a usage error as a user sees it.
 func refusal(t *testing.T, err error) string {
 	t.Helper()
@@ -76,15 +83,45 @@ func refusal(t *testing.T, err error) string {
 }
 
 func TestUndatedRecordingsEndInOneEpoch(t *testing.T) {
-	s := newStudy(t, "kind: rr, file: rr.txt", "kind: wfdb, file: ecg.csv, rate_hz: 250", "kind: rr, file: rr.txt, start: 2026-11-20T07:01:00Z")
+	s := newStudy(t, "kind: rr, file: rr.txt", "kind: wfdb, file: ecg.csv, rate_hz: 250", "kind: rr, file: dated.csv, start: 2026-11-20T07:01:00Z")
 	must.OK(t, s.prepare())
 	for i, want := range []string{"2026-11-20T11:15:00Z", "2026-11-20T11:45:00Z", "2026-11-20T07:01:00Z"} {
 		must.Equal(t, FormatTime(s.source(i).Start), want)
 		must.Equal(t, filepath.Dir(s.source(i).File), s.dir)
 	}
 	must.Equal(t, s.said.String(),
-		"Each recording without the key start (2) is dated to end in the five minutes before 2026-11-20T11:50:00Z, so its times of day mean nothing.\n"+
-			"warning: p-1, p-3: these patients have the same recording, which a result counts once for each of them\n")
+		"Each recording without the key start (2) is dated to end in the five minutes before 2026-11-20T11:50:00Z, so its times of day mean nothing.\n")
+}
+
+func TestOneRecordingIsRefusedForTwoPatients(t *testing.T) {
+	const dated = ", start: 2026-11-20T07:01:00Z"
+	for name, tt := range map[string]struct {
+		prepare       func(*study) error
+		first, second string
+	}{
+		"up":                {(*study).prepare, "rr.txt", "rr.txt" + dated},
+		"up, with a copy":   {(*study).prepare, "rr.txt", "copy.txt"},
+		"a founding":        {(*study).readFounder, "rr.txt", "copy.txt"},
+		"init":              {(*study).prepareRemote, "rr.txt", "copy.txt" + dated},
+		"init, both dated":  {(*study).prepareRemote, "rr.txt" + dated, "copy.txt" + dated},
+		"init, file absent": {(*study).prepareRemote, "away.txt" + dated, "./away.txt" + dated},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStudy(t, "kind: rr, file: "+tt.first, "kind: rr, file: dated.csv"+dated, "kind: rr, file: "+tt.second)
+			testkit.Write(t, filepath.Join(s.dir, "copy.txt"), testkit.Read(t, s.dir, "rr.txt"))
+			must.Contains(t, refusal(t, tt.prepare(s)), "recording of p-3: ", "is also the recording of p-1", "1 recording cannot be used")
+		})
+	}
+}
+
+func TestARemoteRecordingMustNotBlockTheCeremony(t *testing.T) {
+	for _, source := range []string{"file: dated.csv", "file: away.txt, start: 2026-11-14T12:00:00Z"} {
+		s := newStudy(t, "kind: rr, "+source)
+		must.Contains(t, refusal(t, s.prepareRemote()), "recording of p-1", "--proofs=false")
+		s.Ward.Proofs = config.CeremonyManual
+		must.OK(t, s.prepareRemote())
+	}
+	must.OK(t, newStudy(t, "kind: rr, file: away.txt, start: 2026-11-14T14:00:00Z").prepareRemote())
 }
 
 // TestARuleWithoutAGrainMovesNoRecording has a rule that no parser has completed, as a trial's is.
@@ -215,6 +252,7 @@ func TestTimeThatResultsWillLackIsNamed(t *testing.T) {
 
 func TestAFileOfAnotherMachineIsReadOnlyForItsDate(t *testing.T) {
 	s := newStudy(t, "kind: wfdb, file: rr.txt", "kind: wfdb, file: there, start: 2015-03-01T08:00:00Z", "kind: rr, file: there.csv")
+	s.Ward.Proofs = config.CeremonyManual
 	must.OK(t, s.PrepareRemote(filepath.Join(s.dir, "ward")))
 	must.Equal(t, s.source(0), config.Source{Kind: config.SourceWFDB, File: "rr.txt", Start: noon.Add(-47 * time.Minute)})
 	must.Contains(t, s.said.String(), "copy the recording to "+filepath.Join(s.dir, "ward", "gw-1", "rr.txt"))
@@ -247,7 +285,6 @@ func TestALeadThatComesOffIsNamed(t *testing.T) {
 	must.OK(t, s.prepare())
 	must.Contains(t, s.said.String(), "warning: p-1: holter.gz: only column 1 (II) was read", "column 2 (V1)", "the key column")
 	must.Lacks(t, s.said.String(), "warning: p-2")
-	must.Lacks(t, s.said.String(), "the same recording")
 }
 
 func TestACohortBelowItsMinimumGetsAWarning(t *testing.T) {
