@@ -23,6 +23,12 @@ func grantDoctors(s *fsm.State, next *config.Cluster, doctors, patients []string
 		if err := checkQuerier(next, "--doctor", doctor); err != nil {
 			return err
 		}
+		if config.IsWatch(doctor) {
+			for _, p := range without(patients, namedPatients(next, doctor)) {
+				addToWatch(next, doctor, p)
+			}
+			continue
+		}
 		if _, hasAll := next.Cohort(cohortAll); firstPatients && hasAll && len(clinicalRules(next, doctor)) == 0 {
 			addFirstRule(next, grant{Querier: doctor, Cohorts: []string{cohortAll}, Patients: patients})
 		}

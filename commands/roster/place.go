@@ -49,7 +49,8 @@ func (a *admission) previewPlacement(s *fsm.State) ([]string, error) {
 }
 
 // placePatients returns the amendment that assigns a joining gateway its patients, and the patients
-// and server of a gateway that it replaces. New patients join every cohort that has all patients.
+// and server of a gateway that it replaces. New patients join every cohort that has all patients,
+// and every watch.
 func placePatients(j wire.JoinRequest, doctors []string) amendment {
 	_, id, _ := strings.Cut(j.Node, "/")
 	edit := func(s *fsm.State, c *config.Cluster, _ time.Time) error {
@@ -75,6 +76,7 @@ func placePatients(j wire.JoinRequest, doctors []string) amendment {
 			if err := joinCohorts(s, c, defaultCohorts(s, false), newcomers); err != nil {
 				return err
 			}
+			addToWatches(c, newcomers...)
 		}
 		return grantDoctors(s, c, doctors, patients, awaitsFirstPatient(s))
 	}

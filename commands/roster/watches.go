@@ -3,9 +3,7 @@ package roster
 import (
 	"fmt"
 	"slices"
-	"time"
 
-	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/roles/querier"
 	"statnet/stat"
@@ -25,19 +23,13 @@ func IsWatched(c *config.Cluster, patient string) bool {
 	return slices.ContainsFunc(watchesOf(c), mayQuery) && !c.HasBudgetUnder(patient, config.LeastWatchBudget)
 }
 
-// withWatches extends an amendment so that every watch may query the patient's trend, and nothing else about her.
-func withWatches(a amendment, patient string) amendment {
-	first := a.edit
-	a.edit = func(s *fsm.State, c *config.Cluster, now time.Time) error {
-		if err := first(s, c, now); err != nil {
-			return err
+// addToWatches lets every watch query the trends of new patients, and nothing else about them.
+func addToWatches(c *config.Cluster, patients ...string) {
+	for _, id := range watchesOf(c) {
+		for _, p := range patients {
+			addToWatch(c, id, p)
 		}
-		for _, id := range watchesOf(c) {
-			addToWatch(c, id, patient)
-		}
-		return nil
 	}
-	return a
 }
 
 // addToWatch names a patient in the largest of a watch's rules that allow only trends, because each further rule
@@ -58,11 +50,12 @@ func allowsOnlyTrends(r config.Rule) bool {
 	return isOnlyCourse && slices.Contains(r.Signals, string(stat.RR)) && r.Grain == config.DefaultGrain
 }
 
-// watchWarnings warns of a new patient whom a watch lacks, or whom only watches may name.
+// watchWarnings warns of a new patient whom a policy document leaves out of a watch, whom a rule keeps
+// from being watched, or whom only watches may name.
 func watchWarnings(next *config.Cluster, patient string) (out []string) {
 	readers, watches := doctorsOf(next, patient), watchesOf(next)
 	for _, id := range without(watches, readers) {
-		out = append(out, fmt.Sprintf("! no notice is sent about %s by %s; --doctor %[2]s adds the watch", patient, id))
+		out = append(out, fmt.Sprintf("! no notice is sent about %s by %s; name her in the patients of its rule", patient, id))
 	}
 	if len(common(watches, readers)) > 0 && !IsWatched(next, patient) {
 		out = append(out, fmt.Sprintf("! no notice is sent about %s, because the watch needs course with a grain of 5m, and a budget of %d in every rule about her",

@@ -5,6 +5,7 @@ import (
 
 	"statnet/config"
 	"statnet/test/must"
+	"statnet/wire"
 )
 
 func (h *strapHome) addQuerier(id string) {
@@ -48,15 +49,36 @@ func TestAnAdmissionAtTheDeskGivesEveryWatchOnlyTheTrend(t *testing.T) {
 	must.Equal(t, len(h.rulesNaming("watchman", "p-0011")), 0)
 }
 
-func TestTheCommandGrantsAWatchNothingUnaskedAndWarns(t *testing.T) {
+func TestEveryCommandThatAdmitsIncludesTheWatch(t *testing.T) {
+	joining := asks("gateway/gw-1", func(j *wire.JoinRequest) { j.Patients = ids("p-0010") })
+	for name, a := range map[string]amendment{
+		"patient admit":                admitPatient("p-0010", "gw-1", nil, ids("dr-a")),
+		"patient admit --doctor watch": admitPatient("p-0010", "gw-1", nil, ids("dr-a watch")),
+		"roster approve":               placePatients(*joining, ids("dr-a")),
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newStrapHome(t, oneOfficer, treating)
+			h.addQuerier("watch")
+			wantLines(t, linesWith("! no ", h.mustRun(a).Changes))
+			must.Equal(t, IsWatched(h.State.Cluster(), "p-0010"), true)
+			rules := h.State.Cluster().Rules("watch")
+			must.Equal(t, len(rules), 1)
+			must.Equal(t, rules[0].Statistics, ids("course"))
+			must.Equal(t, rules[0].Patients, ids("p-0010"))
+		})
+	}
+}
+
+func TestARepeatedAdmissionRestoresAWatchOnlyIfAsked(t *testing.T) {
 	h := newStrapHome(t, oneOfficer, treating)
 	h.addQuerier("watch")
-	lines := h.mustRun(admitPatient("p-0010", "gw-1", nil, ids("dr-a"))).Changes
-	wantLines(t, linesWith("! no ", lines), "! no notice is sent about p-0010 by watch; --doctor watch adds the watch")
-	must.Equal(t, len(h.rulesNaming("watch", "p-0010")), 0)
-
-	lines = h.mustRun(admitPatient("p-0011", "gw-1", nil, ids("watch"))).Changes
-	wantLines(t, linesWith("! no ", lines), "! no doctor may see p-0011, only watch")
+	lines := h.mustRun(admitPatient("p-0010", "gw-1", nil, nil)).Changes
+	wantLines(t, linesWith("! no ", lines), "! no doctor may see p-0010, only watch")
+	h.mustRun(revokeRights(grant{Querier: "watch"}))
+	h.mustRun(admitPatient("p-0010", "gw-1", nil, ids("dr-a")))
+	must.Equal(t, IsWatched(h.State.Cluster(), "p-0010"), false)
+	h.mustRun(admitPatient("p-0010", "gw-1", nil, ids("watch")))
+	must.Equal(t, IsWatched(h.State.Cluster(), "p-0010"), true)
 }
 
 func TestAnAdmissionWarnsIfADoctorsBudgetKeepsTheWatchOut(t *testing.T) {

@@ -87,7 +87,7 @@ func (w *ward) everyDay(at string) {
 func (w *ward) once(at string) {
 	switch at {
 	case "Mar 28 10:00":
-		w.admit("p-0007", 4, "sinus", "--doctor", "watch")
+		w.admit("p-0007", 4, "sinus")
 	case "Mar 28 14:00":
 		w.setStraps(away, 3)
 		w.sign("patient", "discharge", "p-0003")
@@ -117,7 +117,7 @@ func (w *ward) once(at string) {
 	case "Mar 29 09:30": // longer than the wait by day
 		w.setStraps(away, 6)
 	case "Mar 29 10:00":
-		w.admit("p-0008", 3, "sinus", "--doctor", "watch")
+		w.admit("p-0008", 3, "sinus")
 	case "Mar 29 11:50":
 		w.setStraps("sinus", 6)
 	case "Mar 29 13:20":
