@@ -45,6 +45,9 @@ func (f *Founder) describe(c *config.Cluster) []string {
 	} else {
 		lines = append(lines, fmt.Sprintf("%d of %d verifiers must run.", c.Q(), c.N()))
 	}
+	if len(c.Operators) > 1 && c.Approvals.Operators == len(c.Operators) {
+		lines = append(lines, "Every operator must sign, so the roster can never change again if one loses its key and has no backup.")
+	}
 	for _, m := range f.Plan.Machines {
 		if powers := m.powersIn(c); len(powers) > 0 {
 			lines = append(lines, fmt.Sprintf("%s alone can %s.", m.Name, strings.Join(powers, ", and can ")))

@@ -86,6 +86,28 @@ func TestTheSummaryNamesWhatOneMachineCanDo(t *testing.T) {
 	}
 }
 
+func TestWithoutApprovalsNoMachineSignsAlone(t *testing.T) {
+	const approvals = "approvals: {operators: 2, officers: 2}\n"
+	for name, tt := range map[string]struct {
+		edits []string
+		want  string
+	}{
+		"one of each on every machine": {[]string{approvals, ""}, "2 of 3 operators can change the roster, and 2 of 3 officers"},
+		"two officers on one":          {[]string{approvals, "", "{id: dpo-a, host: a.example}", "{id: dpo-a}"}, "2 of 3 operators can change the roster, and 3 of 3 officers"},
+		"two operators on one":         {[]string{approvals, "", "{id: op-c,", "{id: op-d, host: c.example}, {id: op-c,"}, "3 of 4 operators can change the roster, and 2 of 3 officers"},
+		"all officers on one":          {[]string{approvals, "", "dpo-a, host: a.example", "dpo-a", "dpo-c, host: c.example", "dpo-c"}, "2 of 3 operators can change the roster, and 1 of 3 officers"},
+		"the file sets one number":     {[]string{approvals, "approvals: {officers: 1}\n"}, "2 of 3 operators can change the roster, and 1 of 3 officers"},
+		"every operator":               {[]string{"operators: 2", "operators: 3"}, "Every operator must sign"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			plan, err := readPlan(t, strings.NewReplacer(tt.edits...).Replace(hospitals))
+			must.OK(t, err)
+			f := &Founder{Plan: plan, Machine: plan.Machines[0]}
+			must.Contains(t, strings.Join(f.describe(plan.cluster(provision.PublicKeys{}, [32]byte{})), "\n"), tt.want)
+		})
+	}
+}
+
 func TestAMachineWithSeveralEntriesIsToldTheCoordinatorsFolder(t *testing.T) {
 	hospital := Machine{Nodes: make([]config.Member, 2)}
 	for dir, want := range map[string]string{"study": " --dir study", "./study/": " --dir study", "ward": "", "../study": "", t.TempDir(): ""} {

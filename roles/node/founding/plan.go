@@ -55,7 +55,22 @@ func ReadPlan(file string) (*Plan, error) {
 	if err != nil {
 		return nil, cli.Usagef("correct every party's copy; statnet up --help describes the machines", "%s: %v", file, err)
 	}
+	w.Approvals.Operators = cmp.Or(w.Approvals.Operators, moreThanOneMachine(machines, func(m Machine) int { return m.Count(config.RoleOperator) }))
+	w.Approvals.Officers = cmp.Or(w.Approvals.Officers, moreThanOneMachine(machines, func(m Machine) int { return len(m.Officers) }))
 	return &Plan{Ward: w, File: file, Machines: machines, text: text}, nil
+}
+
+// moreThanOneMachine returns the least number of signers that no machine has alone. If one machine has
+// them all, it returns 0, which leaves the key absent.
+func moreThanOneMachine(machines []Machine, signers func(Machine) int) int {
+	most, all := 0, 0
+	for _, m := range machines {
+		most, all = max(most, signers(m)), all+signers(m)
+	}
+	if most == all {
+		return 0
+	}
+	return most + 1
 }
 
 // NodesIn returns the nodes that the founding put on the machine whose folder of statnet up is dir.
@@ -65,12 +80,13 @@ func NodesIn(dir string) []config.Member {
 	if err != nil {
 		return nil
 	}
-	plan, err := ReadPlan(filepath.Join(dir, nodeconfig.OriginalFile))
-	if err != nil {
+	w, err := config.ReadWard(filepath.Join(dir, nodeconfig.OriginalFile)) // what a new cluster's file must say does not apply
+	if err != nil || !w.IsFounding() {
 		return nil
 	}
+	machines, _ := machinesOf(w)
 	isOperator := func(n config.Member) bool { return n.ID == filepath.Base(link) }
-	for _, m := range plan.Machines {
+	for _, m := range machines {
 		if slices.ContainsFunc(m.Nodes, isOperator) {
 			return m.Nodes
 		}
