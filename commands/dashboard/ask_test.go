@@ -111,3 +111,14 @@ func TestTheFormNamesTheVariance(t *testing.T) {
 	must.Equal(t, all[1].Title, "RR variance")
 	must.Equal(t, hasChoice(statisticChoices([]string{"arrhythmia", "mean"}), "variance"), false)
 }
+
+func TestTheFormOffersWholeDaysToAQuerierWhoGetsNoOthers(t *testing.T) {
+	rule := config.Rule{Querier: "res", Statistics: []string{"variance", "profile"}, Grain: config.Duration(24 * time.Hour)}
+	f := formOf(&config.Cluster{Policy: []config.Rule{rule}}, "res")
+	must.Equal(t, []string{f.Times[0].Title, f.Times[1].Title}, []string{"Last whole day", "Last 3 whole days"})
+	must.Equal(t, hasChoice(f.What, "profile"), false)
+	rule.Grain = config.DefaultGrain
+	f = formOf(&config.Cluster{Policy: []config.Rule{rule}}, "res")
+	must.Equal(t, f.Times[0].Title, "Last 24 hours")
+	must.Equal(t, hasChoice(f.What, "profile"), true)
+}

@@ -24,7 +24,12 @@ func aboutRequest(kind failure.Kind, cause error) wording {
 		return usage("window %s: %d days are too long, at most %d, e.g. %s", formatSpan(k.From, k.To), k.Days, k.MaxDays, aDay).because("the sums could overflow; " + notSent)
 	case failure.WindowWithoutHour:
 		return usage("window: holds no whole hour, and data older than 90 days is stored by the hour")
+	case failure.HoursNotAllowed:
+		return usage("%s: shows hours, and the policy lets you query multiples of %s only; try %s", Arg{"stat", k.Statistic}, k.Grain, Arg{"stat", "variance"})
 	case failure.WindowWithoutGrain:
+		if k.Grain.Std()%(24*time.Hour) == 0 {
+			return usage("window: holds no whole %s from midnight (UTC), and the policy lets you query multiples of that only, e.g. %s", k.Grain, Arg{"window", k.Grain.String()})
+		}
 		return usage("window: holds no whole %s, and the policy lets you query multiples of that only, e.g. %s", k.Grain, Arg{"window", (2 * k.Grain).String()})
 	case failure.ProfileTooLong:
 		return usage("%s: a window of %d hours, at most %d, e.g. %s", Arg{"stat", "profile"}, k.Hours, k.MaxHours, aDay)
@@ -60,6 +65,20 @@ const spanLayout = "2 Jan 2006 15:04 MST"
 
 func formatSpan(from, to time.Time) string {
 	return from.Local().Format(spanLayout) + " to " + to.Local().Format(spanLayout)
+}
+
+// withDays adds which whole days a query was about, and when it gets the next ones. d may be nil.
+func (w wording) withDays(d *failure.WholeDays) wording {
+	if d == nil {
+		return w
+	}
+	cause := "the policy allows only whole days (UTC), so the window was " + formatSpan(d.From, d.To)
+	next := "repeat the query after " + d.Next.Local().Format(spanLayout) + ", when another whole day has ended"
+	for _, t := range []*Text{&w.terminal, &w.page} {
+		t.Cause = strings.TrimSuffix(cause+"; "+t.Cause, "; ")
+		t.Next = strings.TrimSuffix(next+"; or "+t.Next, "; or ")
+	}
+	return w
 }
 
 func unknownPatient(k failure.UnknownPatient) wording {

@@ -43,6 +43,13 @@ type WindowWithoutGrain struct {
 	Grain config.Duration
 }
 
+// HoursNotAllowed is a statistic of single hours under a grain of whole days.
+type HoursNotAllowed struct {
+	invalid
+	Statistic string
+	Grain     config.Duration
+}
+
 // ProfileTooLong is a profile with more hours than its cells can hold.
 type ProfileTooLong struct {
 	invalid
