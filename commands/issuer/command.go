@@ -348,5 +348,8 @@ func (o *Outcome) rows() cli.Rows {
 	for _, m := range o.Missing {
 		r.Notes = append(r.Notes, "then "+m)
 	}
+	if strings.HasPrefix(o.Node, pki.RoleQuerier+"/") && o.Approve != "" && !strings.Contains(o.grantFlags, "--purpose") {
+		r.Notes = append(r.Notes, "for a doctor who treats these patients add --by-name; any other querier gets only results of the cohort")
+	}
 	return r
 }

@@ -157,17 +157,17 @@ func checkWritten(r Request) (*Outcome, error) {
 	return out, nil
 }
 
-// grantFlags returns the flags of a first grant that suits the cluster as it was created.
+// grantFlags returns the flags of a first grant that suits the cluster as it was created. In a cluster
+// that serves only research they name the first study, whose rule the new querier then inherits.
 func grantFlags(c *config.Cluster) string {
-	flags := " --cohort all"
-	if _, hasAll := c.Cohort("all"); !hasAll && len(c.Cohorts) > 0 {
-		flags = " --cohort " + c.Cohorts[0].ID
-	}
 	servesCare := slices.ContainsFunc(c.Policy, func(r config.Rule) bool { return r.Purpose != "research" })
 	if len(c.Policy) > 0 && !servesCare {
-		flags += " --purpose research"
+		return " --cohort " + c.Policy[0].Cohorts[0] + " --purpose research"
 	}
-	return flags
+	if _, hasAll := c.Cohort("all"); !hasAll && len(c.Cohorts) > 0 {
+		return " --cohort " + c.Cohorts[0].ID
+	}
+	return " --cohort all"
 }
 
 // checkFolder loads the node of a node.yaml without starting it.

@@ -214,9 +214,9 @@ func TestEnrollAgain(t *testing.T) {
 }
 
 func TestTheSuggestedGrantSuitsTheCluster(t *testing.T) {
-	c := &config.Cluster{Cohorts: []config.Cohort{{ID: "af"}}, Policy: []config.Rule{{Purpose: "research"}}}
+	c := &config.Cluster{Cohorts: []config.Cohort{{ID: "all"}, {ID: "af"}}, Policy: []config.Rule{{Purpose: "research", Cohorts: []string{"af"}}}}
 	must.Equal(t, grantFlags(c), " --cohort af --purpose research")
-	c.Cohorts, c.Policy = append(c.Cohorts, config.Cohort{ID: "all"}), append(c.Policy, config.Rule{Purpose: "clinical"})
+	c.Policy = append(c.Policy, config.Rule{Purpose: "clinical"})
 	must.Equal(t, grantFlags(c), " --cohort all")
 	must.Equal(t, grantFlags(&config.Cluster{}), " --cohort all")
 }

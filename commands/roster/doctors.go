@@ -110,10 +110,11 @@ func keepIndividualLevel(now, next *config.Cluster, doctor, patient string) {
 }
 
 // clinicalRules returns pointers into the policy of c. It omits a rule that has only former patients,
-// whose statistics were not meant for anyone else.
+// whose statistics were not meant for anyone else, and one that [isForWholeDays].
 func clinicalRules(c *config.Cluster, querier string) (out []*config.Rule) {
 	for i, r := range c.Policy {
-		if r.Querier == querier && r.Purpose == clinical && len(r.Cohorts)+len(r.Patients) > 0 {
+		takesPatients := len(r.Cohorts)+len(r.Patients) > 0 && !isForWholeDays(r)
+		if r.Querier == querier && r.Purpose == clinical && takesPatients {
 			out = append(out, &c.Policy[i])
 		}
 	}

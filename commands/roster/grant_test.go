@@ -13,7 +13,7 @@ import (
 )
 
 func TestGrantAndRevoke(t *testing.T) {
-	const limits = "grain 5m, max_repeats 32, budget 1000"
+	const limits = "max_repeats 32, budget 1000"
 	w := newPolicyLedger(t, treating)
 	ward := ids("ward-a")
 	for _, step := range []struct {
@@ -21,13 +21,14 @@ func TestGrantAndRevoke(t *testing.T) {
 		want []string
 	}{
 		{grantRights(grant{Querier: "dr-b", Cohorts: ward, Statistics: ids("mean variance")}, false),
-			[]string{"+ dr-b, rule 1: may query mean variance of rr hr about cohorts ward-a for purpose clinical; min_cohort 3, " + limits}},
+			[]string{"+ dr-b, rule 1: may query mean variance of rr hr about cohorts ward-a for purpose clinical; min_cohort 6, grain 1d, " + limits}},
 		{grantRights(grant{Querier: "dr-b", Cohorts: ward, Statistics: ids("count")}, false), []string{"~ dr-b, rule 1: statistics gains count"}},
-		{grantRights(grant{Querier: "dr-b", Cohorts: ward, Statistics: ids("mean variance count"), MinCohort: 5}, false), []string{"~ dr-b, rule 1: min_cohort 3 becomes 5"}},
+		{grantRights(grant{Querier: "dr-b", Cohorts: ward, Statistics: ids("mean variance count"), MinCohort: 5, Grain: config.DefaultGrain}, false),
+			[]string{"~ dr-b, rule 1: min_cohort 6 becomes 5; grain 1d becomes 5m"}},
 		{grantRights(grant{Querier: "dr-b", Patients: ids("p-0001"), Statistics: ids("ecg")}, false),
-			[]string{"+ dr-b, rule 2: may query ecg course of rr hr about each of p-0001 for purpose clinical; min_cohort 5, " + limits, "+ dr-b may see the ECG of p-0001"}},
+			[]string{"+ dr-b, rule 2: may query ecg course of rr hr about each of p-0001 for purpose clinical; min_cohort 5, grain 5m, " + limits, "+ dr-b may see the ECG of p-0001"}},
 		{revokeRights(grant{Querier: "dr-b", Statistics: ids("course count")}), []string{"~ dr-b, rule 1: statistics loses count",
-			"- dr-b, rule 2: may query ecg course of rr hr about each of p-0001 for purpose clinical; min_cohort 5, " + limits}},
+			"- dr-b, rule 2: may query ecg course of rr hr about each of p-0001 for purpose clinical; min_cohort 5, grain 5m, " + limits}},
 		{grantRights(grant{Querier: "dr-b", Cohorts: ward, Statistics: ids("mean variance")}, true), []string{"~ dr-b, rule 1: patients gains p-0001 p-0002 p-0003 p-0004 p-0005 p-0006"}},
 		{revokeRights(grant{Querier: "dr-b", Cohorts: ward}), []string{"~ dr-b, rule 1: cohorts loses ward-a"}},
 	} {

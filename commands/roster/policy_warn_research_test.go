@@ -15,8 +15,8 @@ func TestARuleWeakerThanTheResearchRulesIsWarnedOf(t *testing.T) {
 		grant
 		weak string
 	}{
-		"the defaults":       {grant{Cohorts: ward}, "purpose clinical, min_cohort 3, grain 5m"},
-		"only the purpose":   {grant{Cohorts: ward, MinCohort: 12, Grain: config.DefaultResearchGrain}, "purpose clinical, min_cohort 12, grain 1h"},
+		"the defaults":       {grant{Cohorts: ward}, ""},
+		"only the purpose":   {grant{Cohorts: ward, Purpose: clinical, MinCohort: 12, Grain: config.DefaultResearchGrain}, "purpose clinical, min_cohort 12, grain 1h"},
 		"a lower min_cohort": {grant{Cohorts: ward, Purpose: research, MinCohort: 11}, "purpose research, min_cohort 11, grain 1h"},
 		"the advice":         {grant{Cohorts: ward, Purpose: research, MinCohort: 12, Grain: config.DefaultResearchGrain}, ""},
 		"another cohort":     {grant{Cohorts: ids("room-1")}, ""},
@@ -38,7 +38,7 @@ func TestARuleWeakerThanTheResearchRulesIsWarnedOf(t *testing.T) {
 func TestAFurtherDoctorOfAStudiedWardGetsNoWarning(t *testing.T) {
 	w := newPolicyLedger(t, "querier: dr-a, statistics: [mean], cohorts: [ward-a], min_cohort: 12, purpose: research",
 		"querier: dr-a, statistics: [variance], cohorts: [ward-a]")
-	changes := w.do(grantRights(grant{Querier: "dr-b", Cohorts: ids("ward-a")}, false)).Changes
+	changes := w.do(grantRights(grant{Querier: "dr-b", Cohorts: ids("ward-a"), Purpose: clinical}, false)).Changes
 	wantLines(t, linesWith("! the rule", changes))
 }
 

@@ -13,7 +13,7 @@ grant_and_revoke() {
 	refused 4 as_dr_b
 
 	step "she is granted a right"
-	on admin "$(block 'Grant or revoke a right' 1 | grep 'grant dr-b')"
+	on admin "$(block 'Grant or revoke a right' 1 | grep 'grant dr-b') --grain 5m --min-cohort 3" # the ward has no whole day yet
 	as_dr_b > "$base/result" || code=$?
 	succeeded $code "$base/result" || fail "the query of dr-b ends with exit code $code: $(cat "$base/result")"
 	check_json "$base/result" "$verified and (.individual_level | not)"

@@ -69,7 +69,7 @@ queriers: [{id: dr-a}]
 gateways: [%s]
 cohorts: [{id: study, patients: [%s]}]
 policy:
-  - {querier: dr-a, statistics: [variance, rmssd], signals: [rr], cohorts: [study], min_cohort: 3, purpose: clinical}
+  - {querier: dr-a, statistics: [variance, rmssd], signals: [rr], cohorts: [study], min_cohort: 3, grain: 5m, purpose: clinical}
 `, strings.Join(gateways, ", "), strings.Join(patients, ", "))
 }
 

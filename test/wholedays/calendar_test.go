@@ -118,7 +118,7 @@ func (c *calendar) recordFirstHour() {
 		c.admitTo(n, fmt.Sprint("p-000", n))
 	}
 	c.sign("policy", "grant", "dr-a", "--cohort", "all", "--by-name")
-	c.sign("policy", "grant", "researcher", "--cohort", "all", "--stat", "variance")
+	c.sign("policy", "grant", "researcher", "--cohort", "all", "--stat", "variance", "--grain", "5m")
 	c.clock.Until(c.firstHour.To.Add(commitTime))
 	c.sign("patient", "discharge", "p-0003")
 	c.wait(90 * time.Second) // the gateway reports once a minute that the strap is free

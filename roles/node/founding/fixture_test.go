@@ -38,7 +38,7 @@ officers: [{id: dpo-a}, {id: dpo-b, host: b.example}]
 approvals: {operators: 2, officers: 2}
 queriers: [{id: res}]
 gateways: [{id: gw-b, host: b.example, patients: [b1, b2, b3]}]
-policy: [{querier: res, statistics: [mean], signals: [rr], cohorts: [all], min_cohort: 3, purpose: clinical}]
+policy: [{querier: res, statistics: [mean], signals: [rr], cohorts: [all], min_cohort: 3, grain: 5m, purpose: clinical}]
 `, testkit.Address(t), testkit.Address(t), testkit.Address(t), testkit.Address(t), testkit.Address(t))
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"statnet/config"
+	"statnet/roles/node/grants"
 	"statnet/roles/node/strap"
 )
 
@@ -16,15 +17,15 @@ func NoRuleWarning(w *config.Ward) string {
 		return ""
 	}
 	const fault = "the policy has no rule, so every query will be refused. Before the first start, add "
-	lines := fmt.Sprintf("\n  policy: [{querier: %s, statistics: [mean, variance], signals: [rr, hr], cohorts: [%s], min_cohort: %d, purpose: clinical}]",
-		rule.Querier, rule.Cohorts[0], rule.MinCohort)
+	lines := fmt.Sprintf("\n  policy: [{querier: %s, statistics: [mean, variance], signals: [rr, hr], cohorts: [%s], min_cohort: %d, grain: %s, purpose: clinical}]",
+		rule.Querier, rule.Cohorts[0], rule.MinCohort, rule.Grain)
 	if len(w.Queriers) == 0 {
 		return fault + "a querier and a rule, such as\n  queriers: [{id: " + rule.Querier + "}]" + lines
 	}
 	return fault + "one, such as" + lines
 }
 
-// FirstRule returns the querier, the cohort and the minimum that a first rule could have. It reports
+// FirstRule returns the querier, the cohort and the limits that a first rule could have. It reports
 // whether the ward needs one, because it has patients and no rule.
 func FirstRule(w *config.Ward) (rule config.Rule, isNeeded bool) {
 	cohorts := strap.Cohorts(w.Cluster(func(string, string) config.Hex { return nil }))
@@ -32,7 +33,7 @@ func FirstRule(w *config.Ward) (rule config.Rule, isNeeded bool) {
 	if len(w.Policy) > 0 || i < 0 {
 		return rule, false
 	}
-	rule = config.Rule{Querier: "dr-a", Cohorts: []string{cohorts[i].ID}, MinCohort: min(3, len(cohorts[i].Patients))}
+	rule = config.Rule{Querier: "dr-a", Cohorts: []string{cohorts[i].ID}, MinCohort: grants.MinCohortFor(len(cohorts[i].Patients)), Grain: grants.WholeDay}
 	if len(w.Queriers) > 0 {
 		rule.Querier = w.Queriers[0].ID
 	}
