@@ -83,7 +83,10 @@ func (a *admission) choose(ctx context.Context, list []wire.JoinRequest, name st
 		return a.addDoctors(ctx, name, out)
 	case 1:
 		a.JoinRequest = list[0]
-		_, id, _ := strings.Cut(a.Node, "/")
+		role, id, _ := strings.Cut(a.Node, "/")
+		if err := by.checkSeen(role, id); err != nil {
+			return nil, err
+		}
 		return by.guard(id, a.Fingerprint(), func() (*Outcome, error) { return a.run(ctx) })
 	}
 	return nil, cli.Usagef("statnet roster show", "%s: both %s and %s wait for approval; give the role, too", name, list[0].Node, list[1].Node)
@@ -160,6 +163,7 @@ func (a *admission) join(ctx context.Context) (*Outcome, error) {
 	var list []record.Approval
 	if err := a.view(ctx, func(s *fsm.State) (err error) {
 		if b, err = buildChange(s, joinChange(a.JoinRequest)); err == nil {
+			b.request = &a.JoinRequest
 			list, err = a.validApprovals(s, b)
 		}
 		return err

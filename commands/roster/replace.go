@@ -103,7 +103,7 @@ func (o Outcome) missingLines() []string {
 			where, flag = "on an operator's machine", " --officer-key KEY"
 		}
 		out = append(out, fmt.Sprintf("  %d of %s, %s: sudo statnet roster approve %s --yes%s",
-			m.Count, strings.Join(m.Of, ", "), where, cmp.Or(o.File, o.newcomer), flag))
+			m.Count, strings.Join(m.Of, ", "), where, o.subject(), flag))
 	}
 	return out
 }

@@ -52,18 +52,18 @@ func TestAReplacementSaysWhatIsMissing(t *testing.T) {
 		}
 	}
 	for _, stranger := range []string{"server/s3", "verifier/v1"} {
-		if _, err := terminalOf(t, l, stranger).approveName(t, j, true, ""); cli.CodeOf(err) != cli.NotAuthorised {
+		if _, err := terminalOf(t, l, stranger).approveName(t, j, true, j.Fingerprint()); cli.CodeOf(err) != cli.NotAuthorised {
 			t.Errorf("%s approves: %v, want exit code 4", stranger, err)
 		}
 	}
 	var out *Outcome
 	for _, signer := range []string{"operator/op-1", "operator/op-2", "server/s1", "server/s1", "server/s2"} {
 		var err error
-		if out, err = terminalOf(t, l, signer).approveName(t, j, true, ""); err != nil || out.Leaf != nil {
+		if out, err = terminalOf(t, l, signer).approveName(t, j, true, j.Fingerprint()); err != nil || out.Leaf != nil {
 			t.Fatalf("%s approves without an officer: %+v, %v", signer, out, err)
 		}
 	}
-	if notes := strings.Join(out.rows().Notes, "\n"); len(out.Missing) != 1 || !strings.Contains(notes, "on an operator's machine: sudo statnet roster approve s4 --yes --officer-key KEY") {
+	if notes := strings.Join(out.rows().Notes, "\n"); len(out.Missing) != 1 || !strings.Contains(notes, "on an operator's machine: sudo statnet roster approve s4 --fingerprint "+j.Fingerprint()+" --yes --officer-key KEY") {
 		t.Errorf("missing = %+v, notes = %q; want an officer", out.Missing, notes)
 	}
 }

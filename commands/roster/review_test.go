@@ -168,3 +168,25 @@ func TestThePreviewComparesRosters(t *testing.T) {
 	check(made(t, l, MemberChange{Add: []string{"gateway/gw-1=" + keyOf("gateway/x")}}.body), "the policy gives this id the patients p-0001 p-0002")
 	check(made(t, l, MemberChange{Add: []string{"querier/dr-a=" + keyOf("querier/x")}}.body), "the policy has rules for this id")
 }
+
+func TestAServerOrVerifierIsNotApprovedUnseen(t *testing.T) {
+	t.Chdir(t.TempDir())
+	v5 := asks("verifier/v5", func(j *wire.JoinRequest) {
+		j.Address, j.Raft, j.Replaces = "v5.example:7100", "v5.example:7200", "v4"
+		j.CosignKey, j.Instance = bytes.Repeat([]byte{5}, 32), bytes.Repeat([]byte{5}, 16)
+	})
+	for signer, j := range map[string]*wire.JoinRequest{"server/s1": replacesS3(), "verifier/v1": v5} {
+		m := terminalOf(t, fsmtest.New(t, fsmtest.Options{Approvals: 1}), signer)
+		_, err := m.approveName(t, j, true, "")
+		must.Equal(t, cli.CodeOf(err), cli.Usage)
+		must.Contains(t, err.Error(), "--fingerprint: required")
+		must.Equal(t, len(j.Approvals), 0)
+
+		_, err = m.approveName(t, j, false, "")
+		must.Is(t, err, errNotSigned)
+		out, err := m.approveName(t, j, true, "")
+		must.OK(t, err)
+		must.Equal(t, len(j.Approvals), 1)
+		must.Contains(t, strings.Join(out.rows().Notes, "\n"), " --fingerprint "+j.Fingerprint()+" --yes")
+	}
+}

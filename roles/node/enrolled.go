@@ -337,8 +337,13 @@ func (n *Node) notEnrolled(why error) error {
 	if n.checkRecordKey() != nil {
 		return n.IdentityError(cli.NotAuthorised, why)
 	}
-	return &cli.Error{Code: cli.NotAuthorised, What: "not enrolled: " + n.Config.Path(), Cause: why.Error(), Err: why,
-		Next: ApprovalHint(n.Config.Role) + ": sudo statnet roster approve " + n.Config.ID + " --yes"}
+	next := ApprovalHint(n.Config.Role) + ": sudo statnet roster approve " + n.Config.ID
+	if n.Config.Role == config.RoleServer || n.Config.Role == config.RoleVerifier {
+		next += ", and again with --yes if it shows the fingerprint that enroll printed here"
+	} else {
+		next += " --yes"
+	}
+	return &cli.Error{Code: cli.NotAuthorised, What: "not enrolled: " + n.Config.Path(), Cause: why.Error(), Err: why, Next: next}
 }
 
 // ApprovalHint describes where a new node's request must be approved. Operators cannot admit a

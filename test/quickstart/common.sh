@@ -45,6 +45,9 @@ block() {
 		END { exit !found }' "$manual" "${manual%/*}"/{install,backup,cluster,upgrading,notices,reference/policy}.md
 }
 
+# with_fingerprint copies lines of the manual, with the fingerprint that enroll has printed into $base/enrolled.
+with_fingerprint() { sed "s/FINGERPRINT/$(grep -om1 -- '--fingerprint [^ ]*' "$base/enrolled" | cut -d' ' -f2)/"; }
+
 # stock_strap GATEWAY NUMBER numbers a strap as the manual does. It is synthetic, because these machines have no Bluetooth adapter.
 stock_strap() { on "$1" "$(block 'Number the straps' 1 | grep assign | sed -E "s/strap-7 .*/strap-$2 --synthetic/")"; }
 

@@ -23,13 +23,13 @@ replace_server() {
 	step "a server is destroyed"
 	on s3 "sudo systemctl kill --signal KILL statnet-server; sudo systemctl disable --now statnet-server; sudo rm -rf /etc/statnet /var/lib/statnet s3 s3.age"
 	token=$(on admin "$(replacement token)")
-	on s3 "$(replacement enroll | sed "s/TOKEN/$token/")"
-	approve=$(replacement approve | grep -v -- --officer-key)
+	on s3 "$(replacement enroll | sed "s/TOKEN/$token/")" | tee "$base/enrolled"
+	approve=$(replacement approve | grep -v -- --officer-key | with_fingerprint)
 
 	step "the operator alone cannot replace it"
 	approval_is_not_enough admin "$approve"
 	step "nor can the operator, an officer and one server"
-	approval_is_not_enough admin "$(replacement --officer-key)" > /dev/null
+	approval_is_not_enough admin "$(replacement --officer-key | with_fingerprint)" > /dev/null
 	approval_is_not_enough s1 "$approve"
 
 	step "the second server approves"

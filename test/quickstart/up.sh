@@ -67,9 +67,9 @@ replace() {
 	step "$3 replaces $2"
 	steps=$(block 'Grow to separate machines' "$1" | sed -E "s/replaces \w+/replaces OLD/; s/\b(s4|v5)\b/$3/g; s/OLD/$2/")
 	token=$(on home "$(grep token <<< "$steps")")
-	on "$3" "$(grep enroll <<< "$steps" | sed "s/TOKEN/$token/")" > /dev/null
-	on home "$(grep approve <<< "$steps")" | tail -n 2
-	for name in "${@:4}"; do on "$name" "sudo statnet roster approve $3 --yes" | tail -n 1; done
+	on "$3" "$(grep enroll <<< "$steps" | sed "s/TOKEN/$token/")" > "$base/enrolled"
+	on home "$(grep approve <<< "$steps" | with_fingerprint)" | tail -n 2
+	for name in "${@:4}"; do on "$name" "$(with_fingerprint <<< "sudo statnet roster approve $3 --fingerprint FINGERPRINT --yes")" | tail -n 1; done
 	on home "$(grep 'statnet up' <<< "$steps")" > "$base/up"
 	grep "/$2 has left the roster" "$base/up" || fail "$(cat "$base/up")"
 	patience=900 await on home "sudo statnet status"

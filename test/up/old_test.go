@@ -82,10 +82,10 @@ func (w *agedWard) operateOnce(args ...string) string {
 }
 
 // enrolOnce creates a token with the flags, and redeems it with the further ones.
-func (w *agedWard) enrolOnce(id string, flags []string, further ...string) {
+func (w *agedWard) enrolOnce(id string, flags []string, further ...string) (printed string) {
 	w.t.Helper()
 	token := w.operateOnce(append([]string{"token", "create", "--id", id}, flags...)...)
-	w.once(append([]string{"enroll", token, "--dir", filepath.Join(w.Dir, id)}, further...)...)
+	return w.once(append([]string{"enroll", token, "--dir", filepath.Join(w.Dir, id)}, further...)...)
 }
 
 // awaitHealthy waits until status calls the nodes with these paths healthy, and the verifiers among them have the longest ledger.
@@ -180,9 +180,9 @@ func (w *agedWard) restoreGateway() {
 }
 
 func (w *agedWard) replaceVerifier() {
-	w.enrolOnce("v5", []string{"--role", "verifier", "--replaces", "v4"}, "--listen", w.address(105), "--raft-listen", w.address(205))
+	printed := w.enrolOnce("v5", []string{"--role", "verifier", "--replaces", "v4"}, "--listen", w.address(105), "--raft-listen", w.address(205))
 	must.OK(w.t, w.Fleet.Spawn("v5", "verifier", "--config", w.File("v5")))
-	w.operateOnce("roster", "approve", "v5", "--local", "--yes")
+	w.operateOnce("roster", "approve", "v5", "--local", "--fingerprint", fingerprintIn(printed), "--yes")
 	w.says("verifier/v4 has left the roster")
 	w.awaitHealthy("verifier/v5")
 	w.checkResult(w.File("dr-c"))
