@@ -3,6 +3,7 @@ package receipt
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"slices"
 
 	"statnet/chain/keys"
@@ -45,6 +46,38 @@ func (c *checker) applyReplies() error {
 
 // Trim drops the blobs that only Reverify needs.
 func (r *Receipt) Trim(report *Report) { r.Blobs = slices.Clone(report.baseBlobs) }
+
+// LacksProofs reports whether the receipt of a proven result lacks a proof that an audit needs.
+func (r *Receipt) LacksProofs(report *Report) bool {
+	if !report.Query.Proven() {
+		return false
+	}
+	_, epochs := r.countEpochs(report) // a sum's receipt has them only beside its other proofs
+	return !epochs.IsCounted() || epochs.Absent > 0
+}
+
+// KeepProofs copies from an earlier receipt of the same query the ciphertexts and proofs that r lacks,
+// because the verifiers may no longer have them. r must not be signed yet.
+func (r *Receipt) KeepProofs(report *Report, earlier *Receipt) {
+	if !report.Query.Course() && !r.HasAddedBlobs(report) {
+		err := r.AddBlobs(report, func(digest record.Hash) ([]byte, error) {
+			if i, ok := slices.BinarySearchFunc(earlier.Blobs, Blob{Digest: digest}, byDigest); ok {
+				return earlier.Blobs[i].load()
+			}
+			return nil, fs.ErrNotExist
+		})
+		if err != nil {
+			return
+		}
+	}
+	own, have := r.countEpochs(report)
+	kept, had := earlier.countEpochs(report)
+	if had.Total-had.Absent > have.Total-have.Absent {
+		r.Blobs = slices.DeleteFunc(r.Blobs, func(b Blob) bool { return b.Digest == own.Digest })
+		r.Blobs = append(r.Blobs, kept)
+		slices.SortFunc(r.Blobs, byDigest)
+	}
+}
 
 // checkSum recomputes the sum of the accepted ciphertexts and compares it with the ledger's.
 func (v *reverifier) checkSum() error {

@@ -90,6 +90,16 @@ func (r *Receipt) epochsBlob(report *Report) ([]byte, error) {
 	return nil, nil
 }
 
+// countEpochs returns the blob of the epoch proofs, and counts them. One that cannot be read has none.
+func (r *Receipt) countEpochs(report *Report) (Blob, EpochAudit) {
+	data, err := r.epochsBlob(report)
+	paths, malformed := decodePaths(data)
+	if data == nil || errors.Join(err, malformed) != nil {
+		return Blob{}, EpochAudit{}
+	}
+	return Blob{Digest: sha256.Sum256(data), Data: data}, countProofs(paths)
+}
+
 // decodePaths returns the paths of a blob. Each has one or more whole steps.
 func decodePaths(blob []byte) (paths []path, err error) {
 	err = record.DecodeSequence(bytes.TrimPrefix(blob, []byte(epochsMagic)), func(p path) error {

@@ -182,7 +182,7 @@ func (v *epochVerifier) checkerOf(manifest record.Hash) Checker {
 	checker, err := v.keys(manifest)
 	if err != nil {
 		checker = nil
-		v.Epochs.caution("%v", &MissingKeysError{manifest, err})
+		v.Epochs.caution("%v", v.noteMissingKeys(manifest, err))
 	}
 	v.checkers[manifest] = checker
 	return checker

@@ -47,6 +47,13 @@ func (e *MissingKeysError) Error() string {
 
 func (e *MissingKeysError) Unwrap() error { return e.Err }
 
+// noteMissingKeys returns a [*MissingKeysError], and keeps it for [Report.Unconfirmed].
+func (r *Report) noteMissingKeys(manifest record.Hash, cause error) error {
+	missing := &MissingKeysError{manifest, cause}
+	r.scope.missingKeys = append(r.scope.missingKeys, missing)
+	return missing
+}
+
 // activation is the record that put proof keys in force: GENESIS or a ROSTER.
 type activation struct {
 	leaf     uint64

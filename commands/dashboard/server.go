@@ -106,6 +106,7 @@ func (s *server) handler() http.Handler {
 		inside.HandleFunc("GET /answers", s.serveAnswers)
 		inside.HandleFunc("GET /answers/{id}", s.serveAnswer)
 		inside.HandleFunc("GET /answers/{id}/{file}", s.serveFile)
+		inside.HandleFunc("GET /answers/{id}/receipt.tar", s.serveReceipt)
 		inside.HandleFunc("POST /answers/{id}/again", s.repeatQuery)
 		inside.HandleFunc("POST /answers/{id}/weekly", s.toggleReminder)
 	} else {

@@ -31,7 +31,7 @@ restores a ledger from an export.
 
 Every export lacks the lists of commitments, the epoch proofs, and the answers'
 ciphertexts and proofs. To keep all proofs of a result, write its receipt with
-statnet query --receipt FILE --with-blobs.
+statnet query --receipt FILE.
 
 With --tlog-proof INDEX, writes an inclusion proof for one record instead (C2SP
 tlog-proof), together with FILE.policy (C2SP tlog-policy) and FILE.record, for

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -144,8 +143,8 @@ func TestExportCommand(t *testing.T) {
 	if out, err := run(t, w, "verify", file); err != nil || !strings.HasPrefix(out, "ok  4 records of ") || !strings.Contains(out, "the epoch proofs") {
 		t.Errorf("verify = %q, %v", out, err)
 	}
-	if _, err := run(t, w, "verify", file, "--reverify"); cli.CodeOf(err) != cli.Usage {
-		t.Errorf("verify --reverify of an export: %v, want exit code 2", err)
+	if _, err := run(t, w, "verify", file, "--keys", t.TempDir()); cli.CodeOf(err) != cli.Usage {
+		t.Errorf("verify --keys of an export: %v, want exit code 2", err)
 	}
 	data := testkit.Read(t, file)
 	testkit.Write(t, file, data[:len(data)-512])
@@ -256,10 +255,6 @@ func TestVerifyFile(t *testing.T) {
 	at := func(name string) string { return filepath.Join(dir, name) }
 	policy, receipt := at("record-3.proof.policy"), at("receipt.tar")
 	nowhere := &provision.Written{Dir: t.TempDir()}
-	got := printed[Checked](t, nowhere, "verify", receipt, "--policy", policy)
-	if !got.OK || got.Schema != "statnet.verify.v1" || len(got.Lines) == 0 || strings.HasPrefix(got.Lines[0], "ok") {
-		t.Errorf("verify = %+v", got)
-	}
 	for _, tt := range []struct {
 		name string
 		args []string
@@ -272,10 +267,10 @@ func TestVerifyFile(t *testing.T) {
 		{"a policy that is none", []string{receipt, "--policy", at("cluster.yaml")}, cli.Usage, "cluster.yaml: "},
 		{"an absent receipt", []string{at("absent"), "--policy", policy}, cli.Usage, "no such file"},
 		{"not a receipt", []string{at("cluster.yaml"), "--policy", policy}, cli.VerificationFailed, "VERIFICATION FAILED"},
-		{"again without a file", []string{"--reverify"}, cli.Usage, "only together"},
-		{"keys without again", []string{receipt, "--policy", policy, "--keys", dir}, cli.Usage, "only together"},
-		{"the first of repeated keys", []string{receipt, "--policy", policy, "--reverify", "--keys", dir, "--keys", ""}, cli.Usage, "manifest.json"},
-		{"keys that are absent", []string{receipt, "--policy", policy, "--reverify", "--keys", dir}, cli.Usage, "manifest.json"},
+		{"an export, with the flag of 0.11", []string{at("ledger.export"), "--policy", policy, "--reverify"}, cli.OK, ""},
+		{"keys without a file", []string{"--keys", dir}, cli.Usage, "--keys: only for a FILE"},
+		{"the first of repeated keys", []string{receipt, "--policy", policy, "--keys", dir, "--keys", ""}, cli.Usage, "manifest.json"},
+		{"keys that are absent", []string{receipt, "--policy", policy, "--keys", dir}, cli.Usage, "manifest.json"},
 	} {
 		out, err := run(t, nowhere, append([]string{"verify"}, tt.args...)...)
 		if cli.CodeOf(err) != tt.code || err != nil && (!strings.Contains(err.Error(), tt.want) || out != "") || err == nil && !strings.HasSuffix(out, "\nOK\n") {
@@ -284,15 +279,19 @@ func TestVerifyFile(t *testing.T) {
 	}
 }
 
-// TestReverifyOfAnIntactReceiptWithoutBlobs checks that the receipt is verified, and that the command says how to get its blobs.
-func TestReverifyOfAnIntactReceiptWithoutBlobs(t *testing.T) {
+func TestNoFormatCallsAnUnconfirmedReceiptOK(t *testing.T) {
 	dir := released.Unpack(t, "../../testdata/released-cluster.tar.gz")
-	out, err := run(t, &provision.Written{Dir: t.TempDir()}, "verify", filepath.Join(dir, "receipt.tar"), "--policy", filepath.Join(dir, "record-3.proof.policy"), "--reverify")
-	must.HasSuffix(t, out, "\nOK\n")
-	must.Equal(t, cli.CodeOf(err), cli.Usage)
-	e, _ := errors.AsType[*cli.Error](err)
-	if !regexp.MustCompile(`statnet report [0-9a-f]{16} --receipt FILE --with-blobs$`).MatchString(e.Next) {
-		t.Errorf("next: %s", e.Next)
+	const verdict = "the figures and the epochs, because the cluster had no proofs. Nothing can confirm them."
+	for format, want := range map[string][]string{
+		"table": {"ok  receipt: signed by", "\nNOT CONFIRMED: " + verdict + "\n"},
+		"json":  {`"schema": "statnet.verify.v1"`, `"ok": false`, `"unconfirmed": "` + verdict},
+		"yaml":  {"ok: false", "unconfirmed: "},
+		"csv":   {`NOT CONFIRMED,"` + verdict},
+	} {
+		out, err := run(t, &provision.Written{Dir: t.TempDir()}, "verify", filepath.Join(dir, "receipt.tar"), "--policy", filepath.Join(dir, "record-3.proof.policy"), "--output", format)
+		must.Equal(t, cli.CodeOf(err), cli.Partial)
+		must.Contains(t, out, want...)
+		must.Lacks(t, out, "OK\n")
 	}
 }
 

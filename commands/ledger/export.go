@@ -32,7 +32,7 @@ const (
 
 // exportLacks names what no export has, because the records name it only through their lists.
 const exportLacks = "the lists of commitments, the epoch proofs, and the answers' ciphertexts and proofs; " +
-	"a receipt keeps the proofs of one result (statnet query --receipt FILE --with-blobs)"
+	"a receipt keeps the proofs of one result (statnet query --receipt FILE)"
 
 // errExport reports a file that is not a complete, well-formed export.
 var errExport = errors.New("not an export of a ledger")

@@ -53,7 +53,7 @@ func TestReceiptOfTheFirstRelease(t *testing.T) {
 	data := bytes.NewReader(testkit.Read(t, dir, "receipt.tar"))
 	report, err := verifyFile(data, policy)
 	must.OK(t, err)
-	must.Is(t, reverify(t.Context(), data, report, nil, nil), errNoBlobs)
+	must.OK(t, reverify(t.Context(), data, report, nil, nil))
 	other := policy
 	other.Quorum++
 	if _, err := verifyFile(data, other); cli.CodeOf(err) != cli.VerificationFailed || !strings.HasPrefix(err.Error(), "VERIFICATION FAILED: policy") || !strings.Contains(err.Error(), "does not belong to the cluster") {
@@ -110,11 +110,13 @@ func TestMissingKeysNameTheirManifest(t *testing.T) {
 	must.OK(t, err)
 	report, err := verifyFile(data, policy)
 	must.OK(t, err)
-	err = reverify(t.Context(), data, report, receipt.OnlyKeys(&queriertest.Keys{}), nil)
-	queriertest.CheckError(t, err, cli.Usage, hex.EncodeToString(report.Key.Proofs[:]), "--keys FOLDER")
+	must.OK(t, reverify(t.Context(), data, report, receipt.OnlyKeys(&queriertest.Keys{}), nil))
+	must.Contains(t, report.Unconfirmed(true), "the proof keys are not at hand", hex.EncodeToString(report.Key.Proofs[:]), "--keys FOLDER")
 
+	report, err = verifyFile(data, policy)
+	must.OK(t, err)
 	must.OK(t, reverify(t.Context(), data, report, receipt.OnlyKeys(&queriertest.Keys{}, &queriertest.Keys{Digest: report.Key.Proofs}), nil))
-	must.Equal(t, checkedOf(report).Warnings, []string{"PROOFS: INSECURE TEST KEYS: whoever made them can forge every proof"})
+	must.Equal(t, checkedOf(report, true).Warnings, []string{"PROOFS: INSECURE TEST KEYS: whoever made them can forge every proof"})
 }
 
 func TestANewerReceiptAsksForAnUpdate(t *testing.T) {

@@ -49,7 +49,6 @@ func TestFlagErrors(t *testing.T) {
 		{"quantile of a mean", func(f *flags) { f.quantile = 0.9 }},
 		{"bins of a mean", func(f *flags) { f.bins = 16 }},
 		{"one bin", func(f *flags) { f.stat, f.bins = "histogram", 1 }},
-		{"blobs without a receipt", func(f *flags) { f.withBlobs = true }},
 		{"receipt of a series", func(f *flags) { f.stat, f.receipt = "series", "r.tar" }},
 		{"unknown purpose", func(f *flags) { f.purpose = "curiosity" }},
 		{"course of a cohort", func(f *flags) { f.stat, f.cohort = "course", cohortFlag{"ward-a"} }},
@@ -139,7 +138,7 @@ func TestFlagsBecomeASpec(t *testing.T) {
 		{"two bins", flags{stat: "histogram", signal: "rr", bins: 2, timeout: time.Minute, cohort: cohortFlag{"ward-a"}, purpose: "research", minCohort: 12},
 			querier.Request{Spec: stat.Spec{Statistic: stat.Histogram, Signal: stat.RR, Bins: 2}, Timeout: time.Minute, Cohort: "ward-a", Purpose: "research", MinCohort: 12}},
 		{"64 bins", flags{stat: "histogram", signal: "rr", bins: 64, timeout: time.Minute, patients: []string{"p-1", "p-2"}, purpose: "clinical",
-			delivery: delivery{receipt: "r.tar", withBlobs: true, reverify: true}},
+			delivery: delivery{receipt: "r.tar", reverify: true}},
 			querier.Request{Spec: stat.Spec{Statistic: stat.Histogram, Signal: stat.RR, Bins: 64}, Timeout: time.Minute, Patients: []string{"p-1", "p-2"}, Purpose: "clinical", Reverify: true, WithBlobs: true}},
 	} {
 		tt.f.window = "1h"

@@ -39,7 +39,7 @@ var meanings = map[Code]string{
 	OK:                 "ok",
 	Unexpected:         "unexpected error",
 	Usage:              "usage or invalid configuration",
-	Partial:            "partial: the result is verified or checked, but lacks gateways or part of the window",
+	Partial:            "partial: the result lacks gateways or part of the window, or a receipt is intact but not confirmed",
 	NotAuthorised:      "not authorised or not enrolled",
 	VerificationFailed: "VERIFICATION FAILED: no result is shown",
 	Refused:            "refused by policy (cohort too small, window queried too often, budget spent)",

@@ -200,7 +200,7 @@ var beyondTheLine = regexp.MustCompile(`, \w+ of all intervals is [^,]+|, from .
 
 func (t *tour) showReceipt(ctx context.Context) error {
 	t.heading("5. Every node has stopped. The receipt yields that figure again, offline.")
-	out, err := t.command(ctx, provision.DefaultQuerier, cli.OK, "ledger", "verify", tourReceipt, "--reverify")
+	out, err := t.command(ctx, provision.DefaultQuerier, cli.OK, "ledger", "verify", tourReceipt)
 	if err != nil {
 		return err
 	}

@@ -147,13 +147,13 @@ func TestHiddenSumsOfAllIntervalsKeepTheKey(t *testing.T) {
 	ask.WithBlobs, ask.WithKey, q.Ledger = true, true, w.Follower(t)
 	a, err := q.Run(t.Context(), ask)
 	must.OK(t, err)
-	must.Equal(t, a.decideOnKey(), true)
+	must.Equal(t, a.decideOnKey(true), true)
 
 	a.Ask.Spec.All = true
 	sums := stat.Sums{Sel: a.Ask.Spec.Selection(), REJ: 4, OBS: 3, All: stat.Moments{N: 2, S1: 1600, S2: 1_460_000, M: 1, D2: 360_000}}
 	a.Result, err = computeStatistic(a.Ask.Spec, sums, a.Query)
 	must.OK(t, err)
-	must.Equal(t, a.decideOnKey(), false)
+	must.Equal(t, a.decideOnKey(true), false)
 	must.Equal(t, q.output(a).WithoutAll, "no figures of all intervals: they may describe fewer than 3 patients")
 }
 

@@ -61,5 +61,5 @@ func TestATrendCannotHideAMembershipThatEndedInItsWindow(t *testing.T) {
 	verdict, err := r.auditWith(cohorts.ReplaceAll(r.Result, []byte("$1")))
 	must.OK(t, err)
 	must.Lacks(t, verdict, "ok  result")
-	must.Contains(t, verdict, "other cohorts for p-0004 (ward-a);")
+	must.Contains(t, verdict, "other cohorts for p-0004 (ward-a),")
 }

@@ -53,7 +53,7 @@ func (r thawed) auditWith(result []byte) (string, error) {
 }
 
 func verdictOf(checked *receipt.Report) string {
-	return strings.Join(checked.Lines, "\nok  ") + "\n" + strings.Join(checked.Warnings, "\n")
+	return strings.Join(checked.Lines, "\nok  ") + "\n" + strings.Join(checked.Warnings, "\n") + "\nnot confirmed: " + checked.Unconfirmed(true)
 }
 
 // TestFrozenReceiptsAreConfirmed fails if a formula changes, because auditors would then accuse honest queriers.
@@ -64,6 +64,9 @@ func TestFrozenReceiptsAreConfirmed(t *testing.T) {
 			r := thaw(t, frozen, name)
 			must.OK(t, AuditResult(&r.Receipt, r.checked))
 			verdict := verdictOf(r.checked)
+			must.OK(t, r.VerifyEpochs(t.Context(), r.checked, receipt.OnlyKeys(&queriertest.Keys{Digest: r.checked.Query.Proofs}), t.Logf))
+			why, _, _ := strings.Cut(r.checked.Unconfirmed(true), ". ") // "" is exit code 0, and anything else 3
+			must.Equal(t, why, map[bool]string{true: "the epochs, because the receipt lacks the proofs"}[strings.HasPrefix(name, "course")])
 			must.Contains(t, verdict, "ok  result: "+r.checked.Query.Record.Statistic)
 			must.ContainsIf(t, verdict, "result: it is partial", name == "partial")
 			must.ContainsIf(t, verdict, "ms2, PARTIAL, for cohort", name == "partial")
@@ -129,7 +132,7 @@ func TestNoFigureOfAFrozenReceiptCanBeChanged(t *testing.T) {
 				must.Lacks(t, verdict, "ok  result")
 				isOfPatient := strings.HasPrefix(name, "course") && strings.HasPrefix(path, "/value/")
 				if isOfPatient && !exactInTrend.MatchString(path) {
-					must.Contains(t, verdict, "result: not confirmed")
+					must.Contains(t, verdict, "not confirmed: the figures, because")
 				} else if f, ok := receipt.AsFailure(err); !ok || f.Item == "result.json" {
 					t.Errorf("a false %s: got %v, want a failed comparison", path, err)
 				}
@@ -156,7 +159,7 @@ func TestAnInventedMemberIsNotConfirmed(t *testing.T) {
 	r := thaw(t, readFrozen(t), "variance")
 	verdict, err := r.auditWith(append([]byte(`{"sdnn": 7,`), r.Result[1:]...))
 	must.OK(t, err)
-	must.Contains(t, verdict, "not confirmed", "sdnn")
+	must.Contains(t, verdict, "not confirmed: the figures, because this release computes other values for sdnn")
 	must.Lacks(t, verdict, "ok  result")
 }
 

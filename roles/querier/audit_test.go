@@ -39,7 +39,7 @@ func storedReceipt(t *testing.T, a *Result) *receipt.Receipt {
 	return rcpt
 }
 
-// signAndAudit lets the querier sign a receipt, and verifies it as `ledger verify --reverify` does.
+// signAndAudit lets the querier sign a receipt, and verifies it as `ledger verify` does.
 func signAndAudit(t *testing.T, q *Querier, rcpt *receipt.Receipt) (lines string, err error) {
 	t.Helper()
 	var archive bytes.Buffer
@@ -136,9 +136,13 @@ func TestAResultThatHidesACountKeepsItsKey(t *testing.T) {
 			a := tt.run(t)
 			must.Equal(t, a.ReceiptWithKey != nil, tt.hasKey)
 			must.Equal(t, slices.Contains(a.Report.Warnings, keyShowsCounts), !tt.hasKey)
+			rcpt, checked := storedReceipt(t, a), *a.Report // an auditor is not sent for a key that she cannot get
+			must.OK(t, AuditResult(rcpt, &checked))
+			must.ContainsIf(t, checked.Unconfirmed(true), "would show counts that the result hides", !tt.hasKey)
+			must.ContainsIf(t, checked.Unconfirmed(true), "--with-key", tt.hasKey)
 
 			a.Result = stat.Result{Statistic: stat.Mean, Patients: stat.Cell{Below: 3}}
-			must.Equal(t, a.decideOnKey(), false)
+			must.Equal(t, a.decideOnKey(true), false)
 			must.Equal(t, slices.Contains(a.Report.Warnings, keyShowsCohort), true)
 		})
 	}

@@ -93,7 +93,7 @@ func TestNoNumberWithoutEveryCheck(t *testing.T) {
 		{"checked here, too", Request{Reverify: true}, nil, cli.OK, ""},
 		{"ciphertexts are gone, which only a check here needs", Request{}, gone(ciphertext), cli.OK, ""},
 		{"ciphertexts are gone", Request{Reverify: true}, gone(ciphertext), cli.Unavailable, "fetch the ciphertexts and proofs"},
-		{"ciphertexts for the receipt are gone", Request{WithBlobs: true}, gone(ciphertext), cli.Unavailable, "fetch the ciphertexts and proofs"},
+		{"ciphertexts for the receipt are gone", Request{WithBlobs: true}, gone(ciphertext), cli.OK, ""},
 		{"the share is gone", Request{}, gone(share), cli.Unavailable, "fetch the aggregate and its key-switch shares"},
 		{"the share is another one", Request{}, func(w *fakeCluster, _ *Querier, _ *StoredQuery) { w.Blobs[blob(w, share)][1000] ^= 1 }, cli.VerificationFailed, "VERIFICATION FAILED: shares"},
 		{"the key is gone", Request{}, func(_ *fakeCluster, q *Querier, k *StoredQuery) {

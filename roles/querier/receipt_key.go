@@ -1,9 +1,12 @@
 package querier
 
 import (
+	"encoding/json"
 	"io"
+	"slices"
 
 	"statnet/chain/receipt"
+	"statnet/stat"
 )
 
 // The warnings of a sum whose receipt must not have the one-time key.
@@ -18,13 +21,15 @@ const (
 
 // decideOnKey reports whether a sum's one-time key was requested and may leave the querier. If it may not,
 // the result gets a warning.
-func (a *Result) decideOnKey() bool {
+func (a *Result) decideOnKey(hasProofs bool) bool {
 	var warning string
 	switch {
 	case !a.Ask.WithKey, a.Query.Course(): // every receipt of a trend has its key
 		return false
 	case !a.Report.IsDecryptionProven():
 		warning = keyNeedsProofs
+	case !hasProofs: // its own warning says so, and no audit can use the key without them
+		return false
 	case a.Result.Patients.Hidden(), a.hidesAll():
 		warning = keyShowsCohort
 	case a.Result.HidesBins():
@@ -34,6 +39,39 @@ func (a *Result) decideOnKey() bool {
 	}
 	a.Report.Warnings = append(a.Report.Warnings, warning)
 	return false
+}
+
+// explainWithheldKey tells an auditor if result.json hides what the key would show, so that she does not
+// ask for a key that [Result.decideOnKey] withholds. The querier's word decides only that advice.
+func explainWithheldKey(rcpt *receipt.Receipt, checked *receipt.Report) {
+	spec, err := stat.ParseSpec(checked.Query.Record.Statistic, checked.Query.Record.Params)
+	if err != nil || checked.Query.Course() {
+		return
+	}
+	var stated struct {
+		Patients     any
+		AllIntervals any `json:"all_intervals"`
+		Sums         map[string]any
+	}
+	if json.NewDecoder(rcpt.ResultReader()).Decode(&stated) != nil {
+		return
+	}
+	_, hidesPatients := stated.Patients.(string) // such as "<3"
+	isHidden := func(count any) bool { _, isNumber := count.(float64); return !isNumber }
+	hidesBins := spec.Statistic == stat.Histogram
+	for _, sum := range stated.Sums {
+		if bins, ok := sum.([]any); ok {
+			hidesBins = slices.ContainsFunc(bins, isHidden)
+		}
+	}
+	switch {
+	case hidesPatients, spec.All && stated.AllIntervals == nil:
+		checked.ExplainWithheldKey(receipt.Doubt{Why: "the one-time key would show the figures of too few patients",
+			Instead: "A query of a larger cohort or a longer window can be confirmed."})
+	case hidesBins:
+		checked.ExplainWithheldKey(receipt.Doubt{Why: "the one-time key would show counts that the result hides",
+			Instead: "A statistic without bins, such as variance or rmssd, can be confirmed."})
+	}
 }
 
 // copyWithKey returns a signed copy of a sum's receipt that has the one-time key, and depends on no file.

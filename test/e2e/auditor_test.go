@@ -26,7 +26,7 @@ func TestAnswersOutliveTheNetwork(t *testing.T) {
 	files := t.TempDir()
 	file := func(name string) string { return filepath.Join(files, name) }
 
-	if a := c.Query(t, 0, "", "--stat", "mean", "--window", "10m", "--reverify", "--with-blobs", "--receipt", file("receipt.tar")); !a.Verification.Reverified {
+	if a := c.Query(t, 0, "", "--stat", "mean", "--window", "10m", "--reverify", "--receipt", file("receipt.tar")); !a.Verification.Reverified {
 		t.Fatal("query --reverify does not say that it did")
 	}
 	t.Run("export", func(t *testing.T) { export(t, c, file) })
@@ -105,8 +105,8 @@ func onlyFiles(t *testing.T, file func(string) string) {
 		code int
 		want string
 	}{
-		{"receipt.tar --policy ward.policy", 0, "OK\n"},
-		{"receipt.tar --policy ward.policy --reverify", 0, "OK\n"},
+		{"receipt.tar --policy ward.policy", 3, "ok  sum: "},
+		{"receipt.tar --policy ward.policy --reverify", 3, "NOT CONFIRMED: the figures and the epochs, because the cluster had no proofs"},
 		{"ledger --policy ward.policy", 0, "OK\n"},
 		{"receipt.tar --policy wrong.policy", 5, "the receipt does not belong to the cluster of --config or --policy"},
 		{"ledger --policy wrong.policy", 5, "VERIFICATION FAILED"},

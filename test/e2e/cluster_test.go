@@ -115,7 +115,7 @@ func checkGatewaysAtHome(t *testing.T, c *harness.Cluster) error {
 // checkReceipt verifies a receipt offline, then with one byte changed.
 func checkReceipt(t *testing.T, c *harness.Cluster, file string) {
 	t.Helper()
-	if out, _ := harness.Succeeds(t, "ledger", "verify", file, "--config", c.File("op-1")); !strings.HasSuffix(out, "OK\n") || !strings.Contains(out, "NOT CHECKED: proofs") {
+	if out := harness.Unconfirmed(t, "the cluster had no proofs", file, "--config", c.File("op-1")); !strings.Contains(out, "NOT CHECKED: proofs") {
 		t.Errorf("ledger verify printed\n%s", out)
 	}
 	testkit.Edit(t, file, func(data []byte) []byte { data[len(data)/2] ^= 1; return data })

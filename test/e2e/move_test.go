@@ -62,9 +62,9 @@ func TestMovedPatientKeepsHerRecord(t *testing.T) {
 
 	c.Stop()
 	for _, r := range []wardRecord{after, discharged} {
-		verifies(t, c, "ok  epochs: all ", r.wardReceipt, "--reverify")
+		verifies(t, c, "ok  epochs: all ", r.wardReceipt)
 		verifies(t, c, "ok  states: ", r.trendReceipt)
-		verifies(t, c, "ok  epochs: all ", r.trendReceipt, "--reverify")
+		verifies(t, c, "ok  epochs: all ", r.trendReceipt)
 	}
 	checkAgainstStores(t, c, after, start, end)
 }
@@ -132,8 +132,8 @@ func readRecord(t *testing.T, c *harness.Cluster, from, to time.Time) (r wardRec
 		must.Equal(t, a.Partial, nil)
 		return a
 	}
-	r.ward = ask("--stat", "variance", "--receipt", r.wardReceipt, "--with-blobs")
-	trend := ask("--stat", "course", "--ecg", "--patient", mover, "--receipt", r.trendReceipt, "--with-blobs", "--reverify")
+	r.ward = ask("--stat", "variance", "--receipt", r.wardReceipt, "--with-key")
+	trend := ask("--stat", "course", "--ecg", "--patient", mover, "--receipt", r.trendReceipt, "--reverify")
 	r.trend = harness.Decode[[]stat.PatientCourse](t, string(trend.Value))[0]
 	if len(r.trend.Events) == 0 || r.trend.Events[0].Kind != event.VentricularTachycardia {
 		t.Fatalf("events = %+v, want a ventricular tachycardia first", r.trend.Events)

@@ -49,7 +49,7 @@ func TestDemoTour(t *testing.T) {
 		`   gateways +2 of 3`,
 		`   excluded +gw-1: proof_invalid`,
 		``, `5\. .*`,
-		`   dr-a\$ statnet ledger verify r\.tar --reverify`,
+		`   dr-a\$ statnet ledger verify r\.tar`,
 		`   ok  proofs: [1-9]\d* of key, answers and shares verified again`,
 		`   ok  epochs: all [1-9]\d* proofs verified again`,
 		`   ok  result: variance of rr is [\d.]+ ms2, PARTIAL, for cohort \S+`,

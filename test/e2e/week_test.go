@@ -164,7 +164,10 @@ func (h *home) addUsage(p *os.ProcessState) {
 func (h *home) measure(b *testing.B, args ...string) {
 	cmd := h.command(b, args...)
 	began := time.Now()
-	must.OK(b, cmd.Run())
+	err := cmd.Run()
+	if isUnconfirmed := args[0] == "ledger" && cmd.ProcessState.ExitCode() == 3; !isUnconfirmed { // the cluster has no proofs
+		must.OK(b, err)
+	}
 	h.add("s", time.Since(began).Seconds())
 	h.addUsage(cmd.ProcessState)
 }

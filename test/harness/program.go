@@ -46,6 +46,17 @@ func Succeeds(t testing.TB, args ...string) (stdout, stderr string) {
 	return Ends(t, 0, "", args...)
 }
 
+// Unconfirmed runs `statnet ledger verify` on an intact receipt, and requires exit code 3 and a last
+// line that has the text why.
+func Unconfirmed(t testing.TB, why string, args ...string) (stdout string) {
+	t.Helper()
+	stdout, _ = Ends(t, 3, "", append([]string{"ledger", "verify"}, args...)...)
+	if _, last, _ := strings.Cut(stdout, "\nNOT CONFIRMED: "); !strings.Contains(last, why) {
+		t.Fatalf("statnet ledger verify %s: want %q in the last line of\n%s", strings.Join(args, " "), why, stdout)
+	}
+	return stdout
+}
+
 // Decode parses a command's JSON output.
 func Decode[T any](t testing.TB, text string) (value T) {
 	t.Helper()

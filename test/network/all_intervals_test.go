@@ -65,7 +65,7 @@ func compareRecords(t *testing.T, records map[string]string) {
 		want := allIntervalsIn(t, hrv)
 		must.Equal(t, allIntervalsIn(t, result), want)
 
-		audit, _, err := wardtest.Type(t.Context(), ledger.Command(), n.On("dr-a", "verify", receipt, "--reverify")...)
+		audit, _, err := wardtest.Type(t.Context(), ledger.Command(), n.On("dr-a", "verify", receipt)...)
 		must.OK(t, err)
 		must.Contains(t, audit, "ok  result: variance of rr is ")
 		must.Contains(t, audit, fmt.Sprint("variance of all intervals is ", want.Variance))

@@ -133,11 +133,10 @@ func TestAProvenAnswerWithAGap(t *testing.T) {
 	must.Equal(t, a.Result.Patients.Count, 6)
 	must.Equal(t, a.Proven, true)
 
-	whole, bare := testkit.Write(t, n.File("whole.tar"), testkit.Read(t, a.Receipt)), n.File("bare.tar")
-	mustRun(t, n.On("dr-a", "report", fmt.Sprintf("%x", a.Query.ID), "--receipt", bare)...)
-	for _, args := range [][]string{{whole, "--reverify", "--keys", testkit.KeyCache(t)}, {whole}, {bare}} {
-		if out := mustRun(t, append(n.On("dr-a", "ledger", "verify"), args...)...); !strings.HasSuffix(out, "OK\n") {
-			t.Errorf("ledger verify %v:\n%s", args[1:], out)
-		}
-	}
+	// The report is partial, because it lacks the suppressed epoch.
+	keyed := n.File("keyed.tar")
+	fails(t, cli.Partial, "partial", n.On("dr-a", "report", fmt.Sprintf("%x", a.Query.ID), "--receipt", keyed, "--with-key")...)
+	must.HasSuffix(t, mustRun(t, n.On("dr-a", "ledger", "verify", keyed)...), "\nOK\n")
+	fails(t, cli.Partial, "the receipt lacks the one-time key", n.On("dr-a", "ledger", "verify", a.Receipt)...)
+	fails(t, cli.Partial, "the proofs rest on test keys", n.On("dr-a", "ledger", "verify", keyed, "--keys", testkit.KeyCache(t))...)
 }

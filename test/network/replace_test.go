@@ -79,22 +79,19 @@ func TestAServerIsReplaced(t *testing.T) {
 
 	export := n.File("ledger.tar")
 	mustRun(t, n.On("op-1", "ledger", "export", export)...)
-	verify := [][]string{{reported}, {export}}
-	for _, a := range []*querier.Result{before, after} {
-		args := []string{a.Receipt, "--reverify"}
-		if a.Proven {
-			args = append(args, "--keys", filepath.Dir(opt.Proofs.File))
-		}
-		verify = append(verify, args)
-	}
 	if out := mustRun(t, n.On("op-1", "ledger", "log")...); !strings.Contains(out, "replaces server/s1") {
 		t.Errorf("ledger log printed %s", out)
 	}
 	n.Kill("v1", "v2", "v3", "v4") // files are verified offline
-	for _, args := range verify {
-		if out := mustRun(t, append(n.On("dr-a", "ledger", "verify"), args...)...); !strings.HasSuffix(out, "OK\n") {
-			t.Errorf("ledger verify %v:\n%s", args, out)
-		}
+	if out := mustRun(t, n.On("dr-a", "ledger", "verify", export)...); !strings.HasSuffix(out, "OK\n") {
+		t.Errorf("ledger verify of the export:\n%s", out)
+	}
+	why := "NOT CONFIRMED: the figures and the epochs, because the cluster had no proofs"
+	if after.Proven {
+		why = "NOT CONFIRMED: the figures, because the receipt lacks the one-time key"
+	}
+	for _, file := range []string{reported, before.Receipt, after.Receipt} {
+		fails(t, cli.Partial, why, n.On("dr-a", "ledger", "verify", file)...)
 	}
 }
 

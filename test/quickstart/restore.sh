@@ -90,7 +90,7 @@ on gw-2 "sudo statnet patch assign p-0001 --synthetic" > /dev/null
 on home "$(block 'Discharge a patient' 1)" > /dev/null
 window="--from $(iso $begin) --to $(iso $end)"
 patience=900 pause=5 await committed_until $end
-on dr-a "statnet query --stat mean --patient p-0005 $window --receipt receipt.tar" > /dev/null
+on dr-a "statnet query --stat mean --patient p-0005 $window --receipt receipt.tar --with-key" > /dev/null
 on home "sudo statnet policy revoke dr-a --patient p-0005 $officer" > /dev/null
 [ "$(suppressed)" = 0 ] || fail "a query about five is restricted from the start"
 on dr-b "statnet query --stat variance --cohort six $history" > /dev/null

@@ -21,16 +21,16 @@ import (
 const researchEpochs = 4
 
 // TestReceiptsKeepTheirEpochProofs audits the receipts of a variance and a trend of 27463914
-// offline. Missing proofs would only cause a warning, so it counts them.
+// offline. It counts the proofs, because the variance lacks its key, and so exits with 3 in any case.
 func TestReceiptsKeepTheirEpochProofs(t *testing.T) {
 	dir := unpack(t, researchCluster)
 	receipts := match(t, dir, "dr-a/data/queries/*/receipt.tar")
 	must.Equal(t, len(receipts), 2)
 	for _, file := range receipts {
-		args := []string{"ledger", "verify", file, "--reverify", "--output", "json",
+		args := []string{"ledger", "verify", file, "--output", "json",
 			"--policy", filepath.Join(dir, "record-3.proof.policy"), "--keys", filepath.Join(dir, "proofs")}
 		var out bytes.Buffer
-		must.OK(t, commands.Run(t.Context(), args, &out, io.Discard))
+		_ = commands.Run(t.Context(), args, &out, io.Discard) // a failure prints no JSON
 		var got struct {
 			Epochs struct{ Verified, Missing int }
 		}

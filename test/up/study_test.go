@@ -94,7 +94,7 @@ func runStudy(b *testing.B, w *homeWard, file string, patients int, accepted int
 	w.Stop()
 	finish("the ledger is exported, and the cluster has stopped")
 
-	out = w.run("ledger", "verify", receipt, "--reverify",
+	out = w.run("ledger", "verify", receipt,
 		"--policy", filepath.Join(w.home, "policy.txt"), "--keys", filepath.Join(w.Dir, "dr-a", "proofs"))
 	finish("the audit has ended")
 	fmt.Printf("%s beats; the receipt has %d kB\n%s", result.Beats, len(testkit.Read(b, receipt))/1000, out)

@@ -47,7 +47,7 @@ func TestKeysOfTheSecondSystemProveUnderTheNewestProtocol(t *testing.T) {
 	must.Contains(t, out, lacksNewKeys)
 	must.Lacks(t, out, `"all_intervals"`)
 
-	out, _ = harness.Succeeds(t, "ledger", "verify", receipt, "--reverify", "--config", c.File("dr-a"))
+	out, _ = harness.Succeeds(t, "ledger", "verify", receipt, "--config", c.File("dr-a"))
 	must.Contains(t, out, "ok  proofs: ", "ok  epochs: all ", "ok  result: variance of rr is ")
 }
 

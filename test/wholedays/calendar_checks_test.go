@@ -185,7 +185,7 @@ func (c *calendar) checkFirstProofs() {
 	if string(got.Sums) != string(c.variance.Sums) {
 		c.fault("the doctor's sums of day 0 are %s, want %s", got.Sums, c.variance.Sums)
 	}
-	stdout, _ := c.expect(0, "ledger", "verify", "variance.tar", "--reverify", "--config", "dr-a/node.yaml")
+	stdout, _ := c.expect(0, "ledger", "verify", "variance.tar", "--config", "dr-a/node.yaml")
 	c.expectText("the audit of the receipt", stdout, fmt.Sprintf("all %d proofs verified again", proofs))
 	c.t.Logf("day %d: the epoch proofs of day 0 are %+v", c.day, got.Verification.Epochs)
 }

@@ -129,8 +129,8 @@ func (c *calendar) recordFirstHour() {
 }
 
 func (c *calendar) keepResults() {
-	c.variance = c.query("dr-a", "variance", c.firstHour, "--patient", "p-0001,p-0002", "--receipt", "variance.tar", "--with-blobs", "--reverify")
-	c.trend = c.query("dr-a", "course", c.firstHour, "--patient", "p-0001", "--receipt", "trend.tar", "--with-blobs")
+	c.variance = c.query("dr-a", "variance", c.firstHour, "--patient", "p-0001,p-0002", "--receipt", "variance.tar", "--with-key", "--reverify")
+	c.trend = c.query("dr-a", "course", c.firstHour, "--patient", "p-0001", "--receipt", "trend.tar")
 	c.study = c.query("researcher", "variance", c.firstHour)
 }
 

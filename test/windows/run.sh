@@ -70,10 +70,10 @@ operator policy approve "$base/policy.json" --key "$base/ward/officers/dpo-1.key
 
 step "she asks"
 doctor 'gateway/gw-1 +ok' status
-doctor 'verified' query --stat variance --window 24h --receipt receipt.tar --with-blobs --report answer.html
+doctor 'verified' query --stat variance --window 24h --receipt receipt.tar --with-key --report answer.html
 cat "$base/printed"
 id=$(awk '$1 == "query" { print substr($2, 1, 16) }' "$base/printed")
-doctor '^OK' ledger verify receipt.tar --reverify
+doctor '^OK' ledger verify receipt.tar
 grep -q '</html>' answer.html
 doctor 'verified' report "$id" --receipt receipt.tar --report answer.csv # over a file that is there
 doctor 'dr-b' ledger log --patient p-0001
