@@ -72,7 +72,7 @@ func dryRun(ctx context.Context, w io.Writer, q *querier.Querier, ask querier.Re
 		return err
 	}
 	return &cli.Error{Code: cli.Partial, What: "the result would be partial",
-		Cause: strings.Join(append([]string{strings.TrimSuffix(f.Partial.Text, ".")}, f.Warnings...), "; "), Next: "statnet status"}
+		Cause: strings.Join(append([]string{strings.TrimSuffix(f.Partial.Text, ".")}, f.Warnings...), "; "), Next: f.Partial.Next()}
 }
 
 // describePlan returns the JSON form of a forecast.

@@ -167,15 +167,16 @@ func TestARetryKeepsTheReasonsOfItsFirstAttempt(t *testing.T) {
 	}
 }
 
-func TestSuppressionCountsOnlyIfItRemovesAGateway(t *testing.T) {
-	for n, want := range map[int]bool{1: false, 2: true} {
+func TestSuppressedTimeMakesAResultPartial(t *testing.T) {
+	for _, n := range []int{1, 2} { // of the gateway's two patients
 		l := fsmtest.Keyed(t, fsmtest.Options{})
 		rec := l.QueryRecord()
 		rec.Without = gapsOf(rec, l.Own(gw1)[:n]...)
 		query, _ := askAndLoad(l, rec, nil)
 		q, a := assessed(t, l, query)
 		must.Equal(t, len(q.output(a).Partial.Missing), n)
-		must.Equal(t, a.Partial(), want)
+		must.Equal(t, a.Partial(), true)
+		must.Equal(t, q.output(a).Partial.Next(), "use the result as it is, or query a window without that time")
 	}
 }
 

@@ -37,7 +37,7 @@ func TestAResultTellsUnprovableTimeFromADelay(t *testing.T) {
 		q, a := assessed(t, l, query)
 		got := q.output(a).Partial
 		must.ContainsIf(t, got.Text, neverCommitted, isUnprovable)
-		must.Equal(t, got.IsUnprovable(), isUnprovable)
+		must.Equal(t, got.Next() != "statnet status", isUnprovable)
 		must.ContainsIf(t, strings.Join(a.Report.Warnings, "\n"), "gw-1 has committed up to", !isUnprovable)
 		must.Equal(t, got.Missing[0].Reason, string(fsm.NotCommitted))
 		must.Equal(t, a.Partial(), false)

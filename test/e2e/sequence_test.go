@@ -136,13 +136,13 @@ type result struct {
 	LeftOut json.RawMessage `json:"left_out"`
 }
 
-// ask runs a query that must exit with code 0 and include every gateway.
+// ask runs a query that must include every gateway, and exit with code 0, or with 3 if time is suppressed.
 func (w *importedCluster) ask(querier string, statistic stat.Statistic, window ...string) result {
 	w.t.Helper()
 	args := append([]string{"query", "--config", w.File(querier), "--output", "json", "--timeout", "30m", "--stat", string(statistic)}, window...)
 	out, errs, code := program.Run(timeLeft(w.t), harness.Binary, args...)
-	if code != 0 {
-		w.t.Fatalf("statnet %s = %d, want 0\n%s%s", strings.Join(args, " "), code, out, errs)
+	if want := map[bool]int{true: 3}[strings.Contains(out, `"left_out"`)]; code != want {
+		w.t.Fatalf("statnet %s = %d, want %d\n%s%s", strings.Join(args, " "), code, want, out, errs)
 	}
 	r := harness.Decode[result](w.t, out)
 	if proven := r.Verification.Status == "verified"; proven != w.proofs || r.Gateways.Included != r.Gateways.Asked {

@@ -52,7 +52,7 @@ results() {
 }
 
 # suppressed prints how many of five patients disclosure control would leave out, lest dr-b isolate the sixth.
-suppressed() { on dr-b "statnet query --stat variance --cohort five $history --dry-run --output json --quiet" | jq '.left_out.patients // 0'; }
+suppressed() { { on dr-b "statnet query --stat variance --cohort five $history --dry-run --output json --quiet" || [ $? = 3 ]; } | jq '.left_out.patients // 0'; }
 
 nothing_has_changed() {
 	patience=600 pause=20 await results

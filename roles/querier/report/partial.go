@@ -31,10 +31,14 @@ func (s *Shortfall) concerns(patient string) bool {
 	return s != nil && (s.Unlisted > 0 || len(s.Missing) == 0 || slices.ContainsFunc(s.Missing, func(p MissingPart) bool { return p.Patient == patient }))
 }
 
-// IsUnprovable reports whether all that the result lacks is time that can never be committed.
-func (s *Shortfall) IsUnprovable() bool {
-	isListed := s != nil && len(s.Missing) > 0 && s.Unlisted == 0
-	return isListed && !slices.ContainsFunc(s.Missing, func(p MissingPart) bool { return !p.Unprovable })
+// Next returns the step that follows a partial result. No node is at fault if all the missing time is
+// suppressed or unprovable.
+func (s *Shortfall) Next() string {
+	mayCome := func(p MissingPart) bool { return !p.Unprovable && p.Reason != "suppressed" }
+	if s == nil || s.Unlisted > 0 || slices.ContainsFunc(s.Missing, mayCome) {
+		return "statnet status"
+	}
+	return "use the result as it is, or query a window without that time"
 }
 
 // LeftOut describes the data that disclosure control suppressed in a result.
