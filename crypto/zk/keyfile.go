@@ -103,6 +103,10 @@ func (v *verifying) check() error {
 		if ck.G.IsInfinity() || ck.GSigmaNeg.IsInfinity() || !ck.G.Equal(&v.key.CommitmentKeys[0].G) {
 			return fmt.Errorf("commitment key %d is not usable: %w", i, ErrKeys)
 		}
+		// With one σ for both lists, a prover could move wires into the second, and choose them after the challenge.
+		if i > 0 && ck.GSigmaNeg.Equal(&v.key.CommitmentKeys[0].GSigmaNeg) {
+			return fmt.Errorf("both commitment keys have the same trapdoor, anyone can forge: %w", ErrKeys)
+		}
 	}
 	return v.checkLists(lists)
 }

@@ -31,6 +31,8 @@ var proofFaults = []Fault{
 		"case a.Result.HidesBins():", "case false:", "roles/querier", "TestAResultThatHidesACountKeepsItsKey"},
 
 	// Proofs.
+	{"a verifying key has one trapdoor for both commitments", "crypto/zk",
+		"if i > 0 && ck.GSigmaNeg.Equal(", "if i < 0 && ck.GSigmaNeg.Equal(", "crypto/zk", "TestAKeyWithOneSigmaForBothListsIsRefused"},
 	{"a verifier votes valid without verifying the proofs", "roles/verifier",
 		"bad, err := v.proofQueue.verify(ctx, e.proofs, items)\n", "bad, err := []int(nil), error(nil)\n", "roles/verifier", "TestSamplesAreJudged"},
 	{"missing proofs are looked for before new ones", "roles/verifier",
