@@ -1,12 +1,15 @@
 package querier
 
 import (
+	"cmp"
 	"fmt"
 	"math/bits"
 	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/chain/samples"
+	"statnet/config"
 	"statnet/roles/querier/failure"
 	"statnet/stat"
 )
@@ -26,7 +29,7 @@ func snapToHours(w Window) (Window, error) {
 
 // completeSpec adds the rhythm counts to a spec if the ledger and the policy allow them,
 // and all cells to a profile. The verifier's plan later closes the cells that it must. It sets
-// rec.Params.
+// rec.Params. It refuses a statistic that needs the rhythm if the window begins before [Querier.rhythmFrom].
 func (q *Querier) completeSpec(rec *record.Query, spec stat.Spec) (stat.Spec, error) {
 	spec.Rhythm, spec.Undivided, spec.All = false, false, false // a repeated query brings the earlier values
 	if spec.Statistic == stat.Profile {
@@ -36,14 +39,67 @@ func (q *Querier) completeSpec(rec *record.Query, spec stat.Spec) (stat.Spec, er
 		}
 		spec.Cells, spec.Closed = 1<<len(cells)-1, false
 	}
+	from, err := q.rhythmFrom()
+	if err != nil {
+		return spec, err
+	}
+	if rec.From < from && spec.NeedsRhythm() {
+		return spec, q.refusalError(planning, &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P9", Text: fmt.Sprintf(
+			"the window begins before %s, and the proof keys of that time did not cover the rhythm: query from then on", unixTime(from).Format(time.RFC3339))})
+	}
 	with := spec
-	if with.Rhythm = true; with.Validate() == nil {
+	if with.Rhythm = true; with.Validate() == nil && rec.From >= from {
 		rec.Params = with.Params()
 		_, refused := q.authorise(rec)
 		spec.Rhythm = refused == nil
 	}
 	rec.Params = spec.Params()
 	return spec, nil
+}
+
+// rhythmFrom returns the start of the first epoch after keys of [record.ProofGroth16] were replaced, in
+// Unix seconds, or 0 if none were. Their commitments have no rhythm, so a valid proof under the present
+// keys would count that time as not analysable and without pauses. The ledger's rules, which are frozen,
+// look only at the keys in force.
+func (q *Querier) rhythmFrom() (from uint64, err error) {
+	var basis []uint64
+	q.Ledger.View(func(s *fsm.State) { basis = s.Basis() })
+	system := ""
+	for _, leaf := range basis {
+		data, err := q.Ledger.Leaf(leaf)
+		if err != nil {
+			return 0, err
+		}
+		e, err := record.Decode(data)
+		if err != nil {
+			return 0, err
+		}
+		roster, ok := e.Payload.(*record.Roster)
+		if !ok || roster.Body.Kind != record.RosterProofs {
+			continue
+		}
+		if system == "" {
+			if system, err = q.firstProofSystem(); err != nil {
+				return 0, err
+			}
+		}
+		next := cmp.Or(roster.Body.System, record.ProofGroth16)
+		if system == record.ProofGroth16 && next != system {
+			replaced := samples.Reader{Leaf: q.Ledger.Leaf}.TimeOf(leaf, q.Now())
+			from = (uint64(replaced.Unix())/record.WindowGrain + 1) * record.WindowGrain
+		}
+		system = next
+	}
+	return from, nil
+}
+
+// firstProofSystem returns the proof system with which the cluster began.
+func (q *Querier) firstProofSystem() (string, error) {
+	first, err := config.ParseCluster("cluster.yaml", q.Cluster.Raw)
+	if err != nil || !first.Proofs.On() {
+		return record.ProofNone, err
+	}
+	return cmp.Or(first.Proofs.System, record.ProofGroth16), nil
 }
 
 // describeClosedCells returns a note that counts the suppressed cells of a profile, or "" if there
@@ -67,7 +123,8 @@ func (q *Querier) ChooseHourlyStatistic(ask Request) Request {
 	}
 	known := false
 	q.Ledger.View(func(s *fsm.State) { known = s.ProofSystem() != record.ProofGroth16 })
-	if !known || ask.To.Sub(ask.From) > 3*stat.NumCells*time.Hour {
+	from, _ := q.rhythmFrom() // planning reports the error
+	if !known || ask.From.Before(unixTime(from)) || ask.To.Sub(ask.From) > 3*stat.NumCells*time.Hour {
 		ask.Spec = stat.Spec{Statistic: stat.Series, Signal: ask.Spec.Signal}
 	}
 	return ask
