@@ -92,3 +92,18 @@ func TestFiguresCountEachPatientOnceAndAlone(t *testing.T) {
 	st.Pseudonyms[1] = st.Pseudonyms[0]
 	must.Is(t, st.check(toyShape), ErrStatement)
 }
+
+// TestDeclaredSecondsDecideTheHeartRate shows a limit that docs/security.md states: the same 64 intervals
+// of 800 ms give any rate, in tenths of a beat a minute, because they do not bound the observed seconds.
+func TestDeclaredSecondsDecideTheHeartRate(t *testing.T) {
+	const epoch = 5984434
+	for observed, want := range map[uint16]uint64{51: 752, 13: 2953, 300: 128} {
+		in := EpochInput{Epoch: epoch, Observed: observed, Rhythm: true, All: true, Beats: slices.Repeat([]Beat{{RR: 800}}, 64)}
+		in.Beats[0].Gap = epoch * epochMillis
+		end, err := State{}.Apply(in)
+		must.OK(t, err)
+		st := EpochStatement{ComOld: GenesisCommitment(), ComNew: end.Commit(), Epoch: epoch}
+		wantSolved(t, toyShape, st, epochAttempt(toyShape, EpochWitness{Input: in}))
+		must.Equal(t, figuresIn(provenPlaintext(t, someFigures, []State{{}}, []State{end}))[0], want)
+	}
+}
