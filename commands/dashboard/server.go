@@ -139,6 +139,7 @@ func (s *server) guard(next http.Handler) http.Handler {
 		h.Set("Referrer-Policy", "same-origin")
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
+		r.Header.Del("Range") // no page needs one, and many small ones cost much CPU time (GO-2026-6609)
 		if r.Host != s.host { // DNS rebinding
 			http.Error(w, "this is http://"+s.host, http.StatusMisdirectedRequest)
 			return
