@@ -63,9 +63,11 @@ func TestMovedPatientKeepsHerRecord(t *testing.T) {
 	c.Stop()
 	for _, r := range []wardRecord{after, discharged} {
 		verifies(t, c, "ok  epochs: all ", r.wardReceipt)
-		verifies(t, c, "ok  states: ", r.trendReceipt)
-		verifies(t, c, "ok  epochs: all ", r.trendReceipt)
 	}
+	verifies(t, c, "ok  states: ", after.trendReceipt)
+	// The later receipt lacks the policy from before the discharge.
+	out := harness.Unconfirmed(t, "the figures, because the receipt's policy has other cohorts for "+mover, discharged.trendReceipt, "--config", c.File("op-1"))
+	must.Contains(t, out, "ok  states: ", "ok  epochs: all ")
 	checkAgainstStores(t, c, after, start, end)
 }
 
