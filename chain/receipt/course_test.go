@@ -60,7 +60,7 @@ func TestAReceiptOpensACourse(t *testing.T) {
 	all := f.openCourses(report, key, sealed)
 	again := f.report()
 	must.OK(t, f.receipt.Reverify(again, nil, nil)) // it needs no blob of the collective key
-	if said := again.NotChecked[len(again.NotChecked)-1]; said != "result.json: its numbers are the word of querier/dr-a, unless --reverify confirms them" {
+	if said := again.NotChecked[len(again.NotChecked)-1]; said != "result.json: its numbers are the word of querier/dr-a" {
 		t.Errorf("of a course, which has no sum, it says: %s", said)
 	}
 	if len(all) != 1 || all[0].Patient != "p-0001" || all[0].Gateway != "gw-1" || all[0].HeartRate != "80" || len(all[0].Episodes) != 1 ||
