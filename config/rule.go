@@ -18,7 +18,7 @@ type Rule struct {
 	Former     []FormerPatient `yaml:"former" document:"true" example:"[{patient: p-0002, admission: 1, until: 2027-03-28T00:00:00Z}]" doc:"discharged patients whose past admission this querier may still query by name; statnet patient discharge writes it"`
 	MinCohort  int             `yaml:"min_cohort" required:"true" example:"3" doc:"minimum number of patients in a cohort result; research: at least 10"`
 	Purpose    string          `yaml:"purpose" required:"true" enum:"clinical|research" example:"clinical" doc:"clinical: treatment; research: registered cohorts only"`
-	Grain      Duration        `yaml:"grain" example:"1h" doc:"windows begin and end at multiples of this, a multiple of 5m; research: at least 1h. Default: 5m, research 1h"`
+	Grain      Duration        `yaml:"grain" example:"1h" doc:"windows begin and end at multiples of this, a multiple of 5m; research: at least 1h. Default: 5m, research 1h; in ward.yaml 1d for a clinical rule whose querier may name nobody"`
 	MaxRepeats int             `yaml:"max_repeats" example:"32" doc:"how often the querier may query the same statistic of the same patients over the same window. Default: 32"`
 	Budget     int             `yaml:"budget" example:"1000" doc:"units that all queriers together may spend on one patient in a day (UTC). Most queries cost 1; course and series cost 1 for each hour, and profile up to 24. Default: 1000"`
 }

@@ -43,3 +43,27 @@ func TestAFaultOfAPatchIsReportedOnceAtItsLine(t *testing.T) {
 		must.OK(t, err)
 	}
 }
+
+func TestANewRuleWithoutNamedPatientsHasWholeDays(t *testing.T) {
+	const text = `version: 1
+name: ward.example
+host: 127.0.0.1
+gateways: [{id: gw-1, patients: [p-1, p-2, p-3]}]
+queriers: [{id: a}, {id: b}, {id: c}, {id: d}]
+policy:
+  - {querier: a, statistics: [mean], signals: [rr], cohorts: [all], min_cohort: 3, purpose: clinical}
+  - {querier: b, statistics: [mean], signals: [rr], cohorts: [all], min_cohort: 3, purpose: clinical, grain: 5m}
+  - {querier: c, statistics: [mean], signals: [rr], cohorts: [all], min_cohort: 3, purpose: clinical}
+  - {querier: c, statistics: [course], signals: [rr], patients: [p-1], min_cohort: 3, purpose: clinical}
+  - {querier: d, statistics: [mean], signals: [rr], cohorts: [all], min_cohort: 10, purpose: research}
+`
+	grains := func(w *Ward, err error) (out []string) {
+		must.OK(t, err)
+		for _, r := range w.Policy {
+			out = append(out, r.Grain.String())
+		}
+		return out
+	}
+	must.Equal(t, grains(ParseNewWard("ward.yaml", []byte(text))), []string{"1d", "5m", "5m", "5m", "1h"})
+	must.Equal(t, grains(ParseWard("ward.yaml", []byte(text))), []string{"5m", "5m", "5m", "5m", "1h"})
+}

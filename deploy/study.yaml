@@ -31,7 +31,7 @@ officers:
   - {id: dpo-b, host: b.example}
   - {id: dpo-c, host: c.example}
 
-approvals: {operators: 2, officers: 2} # no hospital alone can change the roster or the policy
+approvals: {operators: 2, officers: 2} # the default here: no hospital alone can change the roster or the policy
 
 queriers:
   - {id: res} # without a host, she has a machine of her own

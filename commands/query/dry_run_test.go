@@ -39,7 +39,7 @@ func TestDryRunGivesTheVerdict(t *testing.T) {
 		first   string // line of the table; for a refusal, a part of the error
 	}{
 		{"the same window", true, func(setup) {}, cli.OK, "complete", "The query would be answered in full"},
-		{"a patient would be isolated", true, func(s setup) { s.ask.To = s.ask.To.Add(5 * time.Minute) }, cli.OK, "partial",
+		{"a patient would be isolated", true, func(s setup) { s.ask.To = s.ask.To.Add(5 * time.Minute) }, cli.Partial, "partial",
 			"Partial result: lacks 5 min for 1 of 6 patients."},
 		{"only one patient recorded", true, func(s setup) { s.ask.From, s.ask.To = s.ask.To, s.ask.To.Add(5*time.Minute) }, cli.Refused, "", "fewer than 3 patients"},
 		{"an individual-level query is not trimmed", true, func(s setup) { individual(s); s.ask.To = s.ask.To.Add(5 * time.Minute) }, cli.OK, "complete", "The query would"},
@@ -83,11 +83,12 @@ func TestDryRunGivesTheVerdict(t *testing.T) {
 				}
 				return
 			}
-			if err != nil || !strings.HasPrefix(table.String(), tt.first) {
+			if cli.CodeOf(err) != tt.code || !strings.HasPrefix(table.String(), tt.first) {
 				t.Errorf("got %v and\n%s\nwant it to begin with %q", err, &table, tt.first)
 			}
 			var plan Plan
-			if err := errors.Join(dryRun(t.Context(), &text, q, ask, false, cli.JSON), json.Unmarshal([]byte(text.String()), &plan)); err != nil || plan.Verdict != tt.verdict {
+			must.Equal(t, cli.CodeOf(dryRun(t.Context(), &text, q, ask, false, cli.JSON)), tt.code)
+			if err := json.Unmarshal([]byte(text.String()), &plan); err != nil || plan.Verdict != tt.verdict {
 				t.Errorf("verdict %q, %v; want %q", plan.Verdict, err, tt.verdict)
 			}
 			if marked := strings.Contains(tt.name, "individual-level") || len(ask.Patients) > 0; plan.IndividualLevel != marked || strings.Contains(table.String(), cli.IndividualLevel) != marked {

@@ -141,7 +141,7 @@ func TestFlagsBecomeASpec(t *testing.T) {
 			delivery: delivery{receipt: "r.tar", reverify: true}},
 			querier.Request{Spec: stat.Spec{Statistic: stat.Histogram, Signal: stat.RR, Bins: 64}, Timeout: time.Minute, Patients: []string{"p-1", "p-2"}, Purpose: "clinical", Reverify: true, WithBlobs: true}},
 	} {
-		tt.f.window = "1h"
+		tt.f.window, tt.want.EndsNow = "1h", true
 		got, err := tt.f.parse(now)
 		if tt.want.From, tt.want.To = got.From, got.To; err != nil || !reflect.DeepEqual(got, tt.want) {
 			t.Errorf("%s: %+v, %v, want %+v", tt.name, got, err, tt.want)

@@ -65,3 +65,13 @@ func TestATableNamesOmittedTimeOnce(t *testing.T) {
 	must.Contains(t, out.String(), "the window was rounded")
 	must.Equal(t, errs.String(), "")
 }
+
+func TestOnlyALengthMayMoveBackToWholeDays(t *testing.T) {
+	now := time.Date(2027, 1, 5, 17, 0, 0, 0, time.UTC)
+	for form, want := range map[Form]bool{{Window: "24h"}: true, {From: "2d"}: true, {Window: "yesterday"}: false, {From: "48h", To: "24h"}: false} {
+		form.Statistic, form.Signal = "variance", "rr"
+		ask, err := form.Ask(now)
+		must.OK(t, err)
+		must.Equal(t, ask.EndsNow, want)
+	}
+}

@@ -101,6 +101,14 @@ func TestAFoundingRefusesFlagsThatItsFileDoesNotShow(t *testing.T) {
 func TestOnlyACoordinatorWithAGatewayStaysInTheForeground(t *testing.T) {
 	o, _ := foundAlone(t, config.CeremonyManual)
 	must.Equal(t, o.needsForeground(t.TempDir()), true)
+	stored := options{file: testkit.Write(t, filepath.Join(t.TempDir(), "ward.yaml"), `version: 1
+name: ward.example
+verifiers: [{id: v1, host: a}]
+servers: [{id: s1, host: a}]
+operators: [{id: op-1, host: a}]
+gateways: [{id: gw-a, host: a, patches: [{id: p, patient: p, address: "c0:11:22:33:44:55", address_type: random, profile: polar-pmd}]}]
+`)}
+	must.Equal(t, stored.needsForeground(t.TempDir()), true) // 0.11 did not require the key paired
 	testkit.Edit(t, o.file, func(text []byte) []byte {
 		return []byte(strings.Replace(string(text), "gw-a, host: 127.0.0.1", "gw-a", 1))
 	})

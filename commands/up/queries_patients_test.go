@@ -41,7 +41,7 @@ func TestAQueryOfPatientsIsPrintedForEachCohort(t *testing.T) {
 		"years apart":  {50, on("[x]"), startsAt + "2019-01-01T08:20:00Z", []string{"No query below has the recording of l, k", x}},
 		"an open hour": {50, on("[all]"), startsAt + "2026-11-20T12:10:00Z", []string{
 			"Wait until 13:05 with --stat patients, because its window has not ended, and a patient is in only one such result.", all + " --from 11:00 --to 13:00"}},
-		"a doctor who names nobody": {50, "[{querier: dr, statistics: [patients], signals: [rr], cohorts: [all], min_cohort: 3, purpose: clinical}, " + patientsRule + "]", "",
+		"a doctor who names nobody": {50, "[{querier: dr, statistics: [patients], signals: [rr], cohorts: [all], min_cohort: 3, grain: 5m, purpose: clinical}, " + patientsRule + "]", "",
 			[]string{all + " --from 11:00 --to 12:00"}},
 	} {
 		t.Run(name, func(t *testing.T) {

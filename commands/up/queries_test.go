@@ -110,7 +110,7 @@ func TestThePrintedQueriesCoverEveryRecording(t *testing.T) {
 		"years apart": {10, rules(clinicalRule), startsAt + "2019-01-01T08:20:00Z", []string{
 			"dr: variance --from 2019-01-01T08:00 --to 2019-01-01T09:00", "dr: variance --from 11:00 --to 12:00"}},
 		"cohorts, of which one is too small": {10,
-			"[{querier: dr, statistics: [mean], signals: [hr], cohorts: [x, y, z], min_cohort: 3, purpose: clinical}]" + twoGroups, "", []string{
+			"[{querier: dr, statistics: [mean], signals: [hr], cohorts: [x, y, z], min_cohort: 3, grain: 5m, purpose: clinical}]" + twoGroups, "", []string{
 				"No query below has the recording of l",
 				"dr: mean --signal hr --cohort x --from 11:00 --to 12:00", "dr: mean --signal hr --cohort y --from 11:00 --to 12:00"}},
 		"only named patients": {10,

@@ -47,10 +47,11 @@ func (o options) needsForeground(systemDir string) bool {
 	if o.restore != "" || len(o.staff) > 0 {
 		return false
 	}
-	if plan, err := founding.ReadPlan(o.file); err == nil {
-		return plan.Machines[0].Count(config.RoleGateway) > 0
+	described, err := config.ReadWard(o.file) // what a new cluster's file must say does not apply to a restart
+	if err == nil && described.IsFounding() {
+		machines, err := founding.MachinesOf(described)
+		return err == nil && machines[0].Count(config.RoleGateway) > 0
 	}
-	described, err := config.ReadWard(o.file)
 	if err != nil || !described.IsSelfContained() {
 		return false
 	}

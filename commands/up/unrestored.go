@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"path/filepath"
+
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/nodeconfig"

@@ -305,11 +305,12 @@ func TestAGatewayDatesItsOwnFilesByGenesis(t *testing.T) {
 	s.b.file = edited(t, s.b.file, patients, patients+`, patches: [
   {id: f1, patient: b1, source: {kind: wfdb, file: plain.txt}},
   {id: f2, patient: b2, source: {kind: rr, file: dated.csv}},
-  {id: f3, patient: b3, source: {kind: rr, file: plain.txt, start: 2026-11-20T12:10:00Z}}]`)
+  {id: f3, patient: b3, source: {kind: rr, file: other.txt, start: 2026-11-20T12:10:00Z}}]`)
 	s.b.now = noon.Add(3 * time.Hour)
 	s.b.enroll(t, s.tokens["b.example"]).mustRefuse(t, cli.Usage, "3 recordings cannot be used")
 
 	testkit.Write(t, filepath.Join(s.b.home, "plain.txt"), "rr_ms\n"+strings.Repeat("780\n800\n820\n", 175)) // seven minutes
+	testkit.Write(t, filepath.Join(s.b.home, "other.txt"), "rr_ms\n"+strings.Repeat("820\n800\n780\n", 175))
 	dated := "time,rr_ms\n"
 	for i := range 150 {
 		dated += time.Date(2019, 3, 4, 5, 0, 0, 0, time.UTC).Add(time.Duration(i)*800*time.Millisecond).Format(time.RFC3339Nano) + ",800\n"

@@ -23,8 +23,8 @@ type Machine struct {
 	isCoordinator bool
 }
 
-// machinesOf groups the entries of a ward, with the coordinator first.
-func machinesOf(w *config.Ward) ([]Machine, error) {
+// MachinesOf groups the entries of a ward, with the coordinator first.
+func MachinesOf(w *config.Ward) ([]Machine, error) {
 	issuer := w.Operators[0]
 	if issuer.Address == "" || issuer.EnrolAddress == "" {
 		return nil, fmt.Errorf("operators[0].host: required, because the machine of %s coordinates the founding, e.g. host: admin.home.lan", issuer.ID)

@@ -51,7 +51,7 @@ func ReadPlan(file string) (*Plan, error) {
 		return nil, cli.Usagef("omit -f to join that ward", "%s: has a top-level host, so it describes a ward on one computer and no founding", file)
 	}
 	w.Proofs = cmp.Or(w.Proofs, config.CeremonyAuto)
-	machines, err := machinesOf(w)
+	machines, err := MachinesOf(w)
 	if err != nil {
 		return nil, cli.Usagef("correct every party's copy; statnet up --help describes the machines", "%s: %v", file, err)
 	}
@@ -84,7 +84,7 @@ func NodesIn(dir string) []config.Member {
 	if err != nil || !w.IsFounding() {
 		return nil
 	}
-	machines, _ := machinesOf(w)
+	machines, _ := MachinesOf(w)
 	isOperator := func(n config.Member) bool { return n.ID == filepath.Base(link) }
 	for _, m := range machines {
 		if slices.ContainsFunc(m.Nodes, isOperator) {
