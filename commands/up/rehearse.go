@@ -204,16 +204,14 @@ func (r *rehearsal) report(ctx context.Context, now time.Time, c *console) error
 	}
 	c.print("Deposits are checked only by sequence and digest, because no deposit key reaches the computer. " +
 		"A gateway also needs its own backup file and passphrase, which this check does not try.")
-	hasEnded := now.Sub(r.until) > backup.MaxAge
-	if hasEnded {
-		c.warn("the backup ends at %s, and it is now %s. If the ward runs, its backup is not current: see statnet status", formatTime(r.until), formatTime(now))
+	if now.Sub(r.until) > backup.MaxAge {
+		c.warn("the backup ends at %s, and it is now %s", formatTime(r.until), formatTime(now))
+		faults = append(faults, &cli.Error{Code: cli.Unavailable, What: "this backup would restore the ward ONLY until " + formatTime(r.until),
+			Cause: "nothing has been added to it since",
+			Next:  "if the ward runs, statnet status on its computer says why; if that computer has died, restore it with the same command without --check"})
 	}
 	if err := cmp.Or(faults...); err != nil {
 		return err
-	}
-	if hasEnded {
-		c.print("This backup would restore the ward ONLY until %s, when it ends. The rehearsal has changed nothing.", formatTime(r.until))
-		return nil
 	}
 	c.print("The rehearsal has passed. It has changed nothing.")
 	return nil

@@ -129,9 +129,9 @@ func TestReleasedBackupPassesARehearsal(t *testing.T) {
 
 		time.Sleep(backup.MaxAge)
 		said, err = d.rehearse(d.Context(), io.Discard)
-		must.OK(d, err)
+		must.Equal(d, cli.CodeOf(err), cli.Unavailable)
 		must.Contains(d.T, said, "warning: the backup ends at 2026-12-30T18:08:10Z")
-		must.HasSuffix(d, said, "ONLY until 2026-12-30T18:08:10Z, when it ends. The rehearsal has changed nothing.\n")
+		must.Contains(d.T, err.Error(), "would restore the ward ONLY until 2026-12-30T18:08:10Z")
 		must.Lacks(d, said, "has passed")
 	})
 }
