@@ -15,7 +15,7 @@ type FormerKey struct {
 	Ended   time.Time // ledger time
 }
 
-// FormerKeysAt returns the former keys of the gateway at a path, oldest first. A gateway that is removed has none.
+// FormerKeysAt returns the former keys of the gateway at a path, oldest first. All keys of a removed gateway are former ones.
 func (s *State) FormerKeysAt(gateway string) []FormerKey { return s.formerKeysSince(gateway, 0) }
 
 // FormerKeysFor returns the former keys under which gateways may have stored recordings of a patient, by gateway and oldest first.
@@ -30,25 +30,9 @@ func (s *State) FormerKeysFor(patient string) (out []FormerKey) {
 	return out
 }
 
-// RemovedKeys returns every key of the gateways that have left the roster, by gateway and oldest first.
-func (s *State) RemovedKeys() (out []FormerKey) {
-	for _, gateway := range slices.Sorted(maps.Keys(s.d.Tenures)) {
-		if _, isListed := s.settings.keys[gateway]; isListed {
-			continue
-		}
-		for _, t := range s.d.Tenures[gateway] {
-			out = append(out, FormerKey{gatewayID(gateway), t.Key, timeOrZero(t.Ended)})
-		}
-	}
-	return out
-}
-
 // formerKeysSince returns a gateway's former keys that ended after a leaf. Of a key that has returned, the last tenure counts.
 func (s *State) formerKeysSince(gateway string, leaf uint64) (out []FormerKey) {
-	present, isListed := s.settings.keys[gateway]
-	if !isListed {
-		return nil
-	}
+	present := s.settings.keys[gateway] // zero for a removed gateway
 	seen := map[[32]byte]bool{present: true}
 	for _, t := range slices.Backward(s.d.Tenures[gateway]) {
 		if !seen[t.Key] && t.EndLeaf > leaf {

@@ -27,22 +27,9 @@ func TestFormerKeysAreThoseThatMayHaveStoredAPatient(t *testing.T) {
 	must.Equal(t, w.State.FormerKeysFor("p-0099"), nil)
 
 	third := enrol(gw2, gw2) // the first key returns
-	w.Must("operator/op-1", w.Roster(record.RosterBody{Kind: record.RosterMembers, Removed: []string{gw1}}))
-	must.Equal(t, w.State.FormerKeysFor("p-0001"), []fsm.FormerKey{second, third})
-}
-
-func TestRemovedKeysAreThoseOfGatewaysThatHaveLeft(t *testing.T) {
-	w := movedWard(t, fsmtest.Options{})
-	first, _ := w.State.Cluster().RecordKey(gw1)
-	second := record.Member{Path: gw1, Key: fsmtest.Member("gateway/spare").Key}
-	w.Must("operator/op-1", w.Roster(record.RosterBody{Kind: record.RosterMembers, Removed: []string{gw1}, Added: []record.Member{second}}))
-	must.Equal(t, w.State.RemovedKeys(), nil)
+	must.Equal(t, w.State.FormerKeysFor("p-0001"), []fsm.FormerKey{other, second, third})
 
 	w.Must("operator/op-1", w.Roster(record.RosterBody{Kind: record.RosterMembers, Removed: []string{gw1}}))
-	var keys [][32]byte
-	for _, removed := range w.State.RemovedKeys() {
-		must.Equal(t, removed.Gateway, "gw-1")
-		keys = append(keys, removed.Key)
-	}
-	must.Equal(t, keys, [][32]byte{[32]byte(first), [32]byte(second.Key)})
+	removed := fsm.FormerKey{Gateway: "gw-1", Key: [32]byte(fsmtest.Member("gateway/spare").Key), Ended: third.Ended}
+	must.Equal(t, w.State.FormerKeysFor("p-0001"), []fsm.FormerKey{other, removed, second, third})
 }

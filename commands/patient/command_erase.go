@@ -34,7 +34,7 @@ there too.
 
 If the gateway makes deposits in a ward's backup, the command succeeds only once the
 running gateway has replaced them. It cannot replace the deposits that a gateway made
-before it was enrolled again: it names them, and says how to delete them.`,
+before it was enrolled again or removed: it names them, and says how to delete them.`,
 		Example: "  sudo statnet patient erase p-0001 --yes",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient erase p-0001"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {

@@ -268,13 +268,12 @@ func (k *keeper) openWriter(folder backup.Folder) (err error) {
 	return nil
 }
 
-// write saves the proof keys before the records that name them, and deletes a gateway's deposits after the record that removes it.
+// write saves the proof keys before the records that name them.
 func (k *keeper) write(ctx context.Context, folder backup.Folder) error {
 	var manifests []record.Hash
 	var roster *config.Cluster
-	var removed []fsm.FormerKey
 	k.ledger.View(func(s *fsm.State) {
-		manifests, roster, removed = backup.ManifestsOf(k.node.Cluster, s), s.Cluster(), s.RemovedKeys()
+		manifests, roster = backup.ManifestsOf(k.node.Cluster, s), s.Cluster()
 	})
 	for _, manifest := range manifests {
 		if err := k.writer.SaveProofKeys(ctx, manifest, k.fetchKeyFile); err != nil {
@@ -286,7 +285,7 @@ func (k *keeper) write(ctx context.Context, folder backup.Folder) error {
 	}
 	k.saveReplacedKeys(ctx, folder, k.fetchKeyFile)
 	k.checkKeys(folder)
-	return k.keepDeposits(folder, roster, removed)
+	return k.keepDeposits(folder, roster)
 }
 
 // saveReplacedKeys saves the verifying keys that audits of earlier proofs need. A failure is no

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"time"
 
-	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/roles/node/backup"
@@ -163,8 +162,8 @@ func explainToGateway(err error) error {
 	return wire.NewError(wire.CodeUnavailable, "the backup folder: %v", err)
 }
 
-// keepDeposits lists the deposits of every gateway of a roster, and deletes those under the keys of removed gateways.
-func (k *keeper) keepDeposits(folder backup.Folder, roster *config.Cluster, removedKeys []fsm.FormerKey) error {
+// keepDeposits lists the deposits of every gateway of a roster, and counts the time of all others.
+func (k *keeper) keepDeposits(folder backup.Folder, roster *config.Cluster) error {
 	var kept []backup.Deposits
 	known, found, listed := k.currentReport().Deposits, map[string]time.Time{}, map[string]listedDeposits{}
 	for _, m := range roster.Members() {
@@ -192,11 +191,7 @@ func (k *keeper) keepDeposits(folder backup.Folder, roster *config.Cluster, remo
 	k.roster = roster
 	elapsed := time.Since(k.keptAt)
 	k.keptAt = time.Now()
-	var removed []backup.Deposits
-	for _, r := range removedKeys {
-		removed = append(removed, folder.DepositsOf(r.Gateway, r.Key[:]))
-	}
-	return folder.KeepDeposits(kept, removed, elapsed)
+	return folder.KeepDeposits(kept, elapsed)
 }
 
 // setDeposits replaces the report's deposits, except for those that have arrived since it had the ones before.

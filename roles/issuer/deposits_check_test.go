@@ -52,7 +52,7 @@ func (o *backupOffice) file(series, number uint64) string {
 
 // report lists the deposits, and returns the report as an operator gets it.
 func (o *backupOffice) report() backup.Report {
-	must.OK(o.t, o.keeper.keepDeposits(o.keeper.folder, o.node.Cluster, nil))
+	must.OK(o.t, o.keeper.keepDeposits(o.keeper.folder, o.node.Cluster))
 	detail := map[string]string{}
 	o.keeper.currentReport().AddTo(detail)
 	return backup.ReportIn(detail)

@@ -5,14 +5,13 @@ import (
 	"path/filepath"
 	"testing"
 
-	"statnet/chain/fsm"
 	"statnet/roles/node/backup"
 	"statnet/test/must"
 	"statnet/test/wardtest"
 	"statnet/wire"
 )
 
-func TestDepositsNeedAFolderAndEndWithTheirGateway(t *testing.T) {
+func TestDepositsNeedAFolderAndOutlastTheirGateway(t *testing.T) {
 	o, ctx := startOffice(t), t.Context()
 	gateway := wardtest.Open(t, o.Written, "gw-1").Issuer()
 	writeRows := func(w io.Writer) error {
@@ -39,16 +38,10 @@ func TestDepositsNeedAFolderAndEndWithTheirGateway(t *testing.T) {
 
 	removed, err := o.node.Cluster.WithMembers(nil, []string{"gateway/gw-1"})
 	must.OK(t, err)
-	must.OK(t, o.keeper.keepDeposits(o.keeper.folder, removed, nil)) // as with a ledger that ends before the enrolment
+	must.OK(t, o.keeper.keepDeposits(o.keeper.folder, removed))
 	held, err = gateway.Deposits(ctx)
 	must.OK(t, err)
 	must.Equal(t, held, wire.Deposits{Series: 1, Count: 1})
-
-	key, _ := o.node.Cluster.RecordKey("gateway/gw-1")
-	must.OK(t, o.keeper.keepDeposits(o.keeper.folder, removed, []fsm.FormerKey{{Gateway: "gw-1", Key: [32]byte(key)}}))
-	held, err = gateway.Deposits(ctx)
-	must.OK(t, err)
-	must.Equal(t, held, wire.Deposits{})
 }
 
 func TestOnlyTheRostersEnrolmentReachesItsDeposits(t *testing.T) {

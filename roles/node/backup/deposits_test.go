@@ -62,8 +62,7 @@ func TestAGatewayHasAQuotaAndOnlyItsOwnDeposits(t *testing.T) {
 	requireHeld(t, own, 1, 2, 2)
 	requireHeld(t, rekeyed, 0, 0, 0)
 	must.OK(t, put(other, 1, 0))
-	must.OK(t, f.KeepDeposits([]Deposits{other}, []Deposits{own}, 0))
-	requireHeld(t, own, 0, 0, 0)
+	requireHeld(t, own, 1, 2, 2)
 	requireHeld(t, other, 1, 1, 1)
 }
 

@@ -13,5 +13,5 @@
 // folder and the surviving nodes prove, and all verifiers start from that.
 //
 // A gateway decides whether a new series of its deposits may begin. This package then deletes the
-// former series. It also deletes the deposits of removed gateways and former keys.
+// former series. It also deletes the deposits of removed gateways and former keys, after 30 days.
 package backup

@@ -15,12 +15,12 @@ import (
 )
 
 // A gateway that is enrolled again has a new record key, and so a new folder. Its former deposits may be the only copy of
-// its recordings, so they stay for a while:
+// its recordings, like those of a gateway that is removed, so they stay for a while:
 //
 //	deposits/gw-1.KEY/         the roster has this id and key:     kept
 //	deposits/gw-1.FORMER-KEY/  the roster has this id:             kept for 30 days, which the file kept-for counts
-//	deposits/gw-2.KEY/         the ledger shows gw-2 as removed:   deleted
-//	deposits/gw-3.KEY/         the ledger has never had this key:  kept for 30 days
+//	deposits/gw-2.KEY/         the ledger shows gw-2 as removed:   likewise
+//	deposits/gw-3.KEY/         the ledger has never had this key:  likewise
 //
 // The last case follows the restore of a ledger that ends before an enrolment.
 //
@@ -45,10 +45,10 @@ func PathOfDeposits(id string, recordKey []byte) string {
 	return path.Join(FolderName, depositsDir, Folder{}.DepositsOf(id, recordKey).name)
 }
 
-// KeepDeposits keeps the listed deposits, deletes the removed ones, and deletes all others once their time is over. elapsed is
+// KeepDeposits keeps the listed deposits, and deletes all others once their time is over. elapsed is
 // the time since the previous call, by a monotonic clock. It counts only up to [MaxAge], because nobody could have restored
 // from the folder during a longer pause.
-func (f Folder) KeepDeposits(listed, removed []Deposits, elapsed time.Duration) error {
+func (f Folder) KeepDeposits(listed []Deposits, elapsed time.Duration) error {
 	if err := f.Check(); err != nil {
 		return err
 	}
@@ -56,18 +56,15 @@ func (f Folder) KeepDeposits(listed, removed []Deposits, elapsed time.Duration) 
 	for _, e := range entries {
 		if e.IsDir() && gatewayFolderName.MatchString(e.Name()) {
 			found := Deposits{folder: f, name: e.Name()}
-			err = errors.Join(err, found.keepOrDelete(listed, removed, elapsed))
+			err = errors.Join(err, found.keepOrDelete(listed, elapsed))
 		}
 	}
 	return err
 }
 
-func (d Deposits) keepOrDelete(listed, removed []Deposits, elapsed time.Duration) error {
+func (d Deposits) keepOrDelete(listed []Deposits, elapsed time.Duration) error {
 	isSame := func(other Deposits) bool { return other.name == d.name }
-	switch {
-	case slices.ContainsFunc(removed, isSame):
-		return d.deleteAll()
-	case slices.ContainsFunc(listed, isSame): // its key may have returned to the roster
+	if slices.ContainsFunc(listed, isSame) { // its key may have returned to the roster
 		return removeEntries(d.dir(), func(name string) bool { return name == keptForFile })
 	}
 	return d.keepAsFormer(elapsed)

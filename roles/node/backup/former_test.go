@@ -38,15 +38,15 @@ func setKeptFor(t *testing.T, d Deposits, text string) {
 func TestFormerDepositsStayForThirtyDays(t *testing.T) {
 	f := newFolder(t, "ward")
 	first, second := enrolled(t, f, "gw-1", 1), enrolled(t, f, "gw-1", 2)
-	must.OK(t, f.KeepDeposits([]Deposits{second}, nil, time.Minute)) // that minute began before the enrolment
-	must.OK(t, f.KeepDeposits([]Deposits{second}, nil, 10*time.Minute))
+	must.OK(t, f.KeepDeposits([]Deposits{second}, time.Minute)) // that minute began before the enrolment
+	must.OK(t, f.KeepDeposits([]Deposits{second}, 10*time.Minute))
 	must.Equal(t, string(testkit.Read(t, first.dir(), keptForFile)), "10m0s\n")
 
 	setKeptFor(t, first, "719h58m")
 	third := enrolled(t, f, "gw-1", 3)
-	must.OK(t, f.KeepDeposits([]Deposits{third}, nil, 2*time.Minute-time.Second))
+	must.OK(t, f.KeepDeposits([]Deposits{third}, 2*time.Minute-time.Second))
 	must.Equal(t, countsOf(t, first, second, third), []uint64{2, 2, 2})
-	must.OK(t, f.KeepDeposits([]Deposits{third}, nil, time.Second))
+	must.OK(t, f.KeepDeposits([]Deposits{third}, time.Second))
 	must.Equal(t, countsOf(t, first, second, third), []uint64{0, 2, 2})
 	_, err := os.Stat(first.dir())
 	must.Is(t, err, os.ErrNotExist)
@@ -72,7 +72,7 @@ func TestNoAccidentShortensTheTimeOfFormerDeposits(t *testing.T) {
 			for _, name := range []string{keptForFile, DepositName(1, 0), DepositName(1, 1), "."} {
 				must.OK(t, os.Chtimes(filepath.Join(former.dir(), name), longAgo, longAgo))
 			}
-			must.OK(t, f.KeepDeposits([]Deposits{present}, nil, c.elapsed))
+			must.OK(t, f.KeepDeposits([]Deposits{present}, c.elapsed))
 			must.Equal(t, countsOf(t, former), []uint64{2})
 			must.Equal(t, string(testkit.Read(t, former.dir(), keptForFile)), c.want)
 		})
@@ -83,35 +83,29 @@ func TestAKeyThatHasReturnedGetsThirtyNewDays(t *testing.T) {
 	f := newFolder(t, "ward")
 	first, second := enrolled(t, f, "gw-1", 1), enrolled(t, f, "gw-1", 2)
 	setKeptFor(t, first, "719h59m")
-	must.OK(t, f.KeepDeposits([]Deposits{first}, nil, time.Minute))
+	must.OK(t, f.KeepDeposits([]Deposits{first}, time.Minute))
 	for range 2 {
-		must.OK(t, f.KeepDeposits([]Deposits{second}, nil, time.Minute))
+		must.OK(t, f.KeepDeposits([]Deposits{second}, time.Minute))
 	}
 	must.Equal(t, countsOf(t, first, second), []uint64{2, 2})
 }
 
-func TestRemovingAGatewayDeletesItsFormerDepositsToo(t *testing.T) {
+func TestARemovedGatewaysDepositsStayForThirtyDays(t *testing.T) {
 	f := newFolder(t, "ward")
 	former, present, other := enrolled(t, f, "gw-1", 1), enrolled(t, f, "gw-1", 2), enrolled(t, f, "gw-10", 1)
-	must.OK(t, f.KeepDeposits([]Deposits{present, other}, nil, 0))
+	must.OK(t, f.KeepDeposits([]Deposits{present, other}, 0))
 	for _, name := range []string{"incoming", "incoming-whole", "incoming-changes", ".tmp-1"} {
 		testkit.Write(t, filepath.Join(present.dir(), name), "half")
 	}
-	must.OK(t, f.KeepDeposits([]Deposits{other}, []Deposits{former, present}, 0))
+	must.OK(t, f.KeepDeposits([]Deposits{other}, time.Minute))
+	must.Equal(t, countsOf(t, former, present, other), []uint64{2, 2, 2})
+	setKeptFor(t, former, "719h59m")
+	setKeptFor(t, present, "719h59m")
+	must.OK(t, f.KeepDeposits([]Deposits{other}, time.Minute))
 	left, err := listDir(filepath.Dir(other.dir()))
 	must.OK(t, err)
 	must.Equal(t, len(left), 1)
 	must.Equal(t, countsOf(t, former, present, other), []uint64{0, 0, 2})
-}
-
-func TestDepositsThatTheLedgerDoesNotKnowStayForThirtyDays(t *testing.T) {
-	f := newFolder(t, "ward")
-	unknown, removed, enrolledSince := enrolled(t, f, "gw-1", 1), enrolled(t, f, "gw-2", 1), enrolled(t, f, "gw-2", 2)
-	must.OK(t, f.KeepDeposits(nil, []Deposits{removed}, time.Minute))
-	must.Equal(t, countsOf(t, unknown, removed, enrolledSince), []uint64{2, 0, 2})
-	setKeptFor(t, unknown, "719h59m")
-	must.OK(t, f.KeepDeposits(nil, []Deposits{removed}, time.Minute))
-	must.Equal(t, countsOf(t, unknown, enrolledSince), []uint64{0, 2})
 }
 
 func TestOnlyStatnetsOwnNamesAreDeleted(t *testing.T) {
@@ -127,8 +121,9 @@ func TestOnlyStatnetsOwnNamesAreDeleted(t *testing.T) {
 		testkit.Write(t, file, "not statnet's")
 	}
 	setKeptFor(t, former, "720h")
+	setKeptFor(t, removed, "720h")
 	for range 2 {
-		must.OK(t, f.KeepDeposits([]Deposits{present}, []Deposits{removed}, time.Minute))
+		must.OK(t, f.KeepDeposits([]Deposits{present}, time.Minute))
 	}
 	must.Equal(t, countsOf(t, former, present, removed), []uint64{0, 2, 0})
 	for _, file := range foreign {
@@ -141,6 +136,7 @@ func TestOnlyStatnetsOwnNamesAreDeleted(t *testing.T) {
 func TestNoDepositsAreDeletedInAnotherWardsFolder(t *testing.T) {
 	f := newFolder(t, "ward")
 	d := enrolled(t, f, "gw-1", 1)
-	must.Is(t, Folder{Dir: f.Dir, Origin: "another ward", Key: f.Key}.KeepDeposits(nil, []Deposits{d}, 0), ErrForeign)
+	setKeptFor(t, d, "720h")
+	must.Is(t, Folder{Dir: f.Dir, Origin: "another ward", Key: f.Key}.KeepDeposits(nil, 0), ErrForeign)
 	must.Equal(t, countsOf(t, d), []uint64{2})
 }
