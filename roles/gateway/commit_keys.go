@@ -7,11 +7,20 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/store"
+	"statnet/wire"
 )
 
 // Verifiers refuse proofs of replaced keys, and a signed epoch cannot be committed again. The store
 // therefore notes the keys of its SAMPLEs. The copy of the ledger cannot tell them after a restart,
 // because it may have caught up before the committer saw the change.
+
+// commits returns whether new proof keys could cost an epoch now. `statnet ceremony run` waits until they cannot.
+func (c *committer) commits() wire.Commits {
+	if c.isSettled.Load() {
+		return wire.CommitsDecided
+	}
+	return wire.CommitsPending
+}
 
 // loadProvingKeys loads the proving keys that the ledger currently names. ok is false if they
 // are not available yet.

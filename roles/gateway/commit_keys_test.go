@@ -3,6 +3,7 @@ package gateway
 import (
 	"bytes"
 	"context"
+	"errors"
 	"sync"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"statnet/crypto/zk"
 	"statnet/store"
 	"statnet/test/must"
+	"statnet/wire"
 )
 
 // keyNoter remembers with which proof keys each epoch proof was made.
@@ -116,5 +118,27 @@ func TestTheNewestRefusedEpochIsUnprovable(t *testing.T) {
 		must.OK(t, err)
 		must.Equal(t, w.isUnprovable("p-0001", spanOf(store.Run{From: k, To: k + 1})), true)
 		must.Equal(t, w.isUnprovable("p-0001", spanOf(store.Run{From: k, To: k + 2})), false)
+	})
+}
+
+func TestAGatewayReportsWhetherNewKeysWouldCostAnEpoch(t *testing.T) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
+		must.Equal(t, w.committer.commits(), wire.CommitsPending)
+		w.at(firstEpoch+2, time.Minute)
+		w.stepUntilIdle(t)
+		must.Equal(t, w.committer.commits(), wire.CommitsPending)
+		w.vote(t, record.CodeValid)
+		w.stepUntilIdle(t)
+		must.Equal(t, w.committer.commits(), wire.CommitsDecided)
+
+		w.beatIn(t, firstEpoch+3, "p-0001", "p-0002")
+		w.at(firstEpoch+4, time.Minute)
+		w.prove(t)
+		must.Equal(t, w.committer.commits(), wire.CommitsPending)
+
+		w.replaceProofKeys(record.Hash{7})
+		w.LoadKeys = func(context.Context, record.Hash) error { return errors.New("every verifier lacks it") }
+		w.stepUntilIdle(t)
+		must.Equal(t, w.committer.commits(), wire.CommitsDecided)
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"statnet/config"
 	"statnet/crypto/zk"
@@ -112,7 +113,8 @@ func (n *Node) proofKeysConfig() proofkeys.Config {
 	return cfg
 }
 
-// GetKeyFile fetches a key file of several megabytes from any verifier that has it.
+// GetKeyFile fetches a key file of several megabytes from any verifier that has it. It returns
+// [ErrAbsent] if all have answered that they lack it.
 func (v *Verifiers) GetKeyFile(ctx context.Context, digest []byte, max int64) ([]byte, error) {
 	var errs []error
 	for _, c := range v.ordered() {
@@ -121,6 +123,9 @@ func (v *Verifiers) GetKeyFile(ctx context.Context, digest []byte, max int64) ([
 			return data, nil
 		}
 		errs = append(errs, err)
+	}
+	if !slices.ContainsFunc(errs, isUnanswered) {
+		return nil, ErrAbsent
 	}
 	return nil, oneLine(errs)
 }

@@ -2,10 +2,13 @@ package server
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/roles/node"
 )
 
 // requestProofKeys tells [Server.preloadProofKeys] which proof keys the next query needs: the
@@ -29,10 +32,13 @@ func (s *Server) requestProofKeys() {
 	}
 }
 
+// preloadRetry is the pause before keys that could not be loaded are tried again.
+const preloadRetry = 10 * time.Second
+
 // preloadProofKeys loads the requested proof keys until ctx is done, so that no query waits for
 // them. It has its own goroutine, because a slow fetch must not delay key generation.
 func (s *Server) preloadProofKeys(ctx context.Context) error {
-	tried := map[record.Hash]bool{}
+	loaded, failedAt := map[record.Hash]bool{}, map[record.Hash]time.Time{}
 	for {
 		var manifests []record.Hash
 		select {
@@ -41,17 +47,33 @@ func (s *Server) preloadProofKeys(ctx context.Context) error {
 			return nil
 		}
 		for _, manifest := range manifests {
-			if tried[manifest] {
+			before, hasFailed := failedAt[manifest]
+			if loaded[manifest] || hasFailed && time.Since(before) < preloadRetry {
 				continue
 			}
-			tried[manifest] = true
 			_, err := s.Checker.VerifyBatch(ctx, manifest, nil)
-			if ctx.Err() != nil {
+			switch {
+			case ctx.Err() != nil:
 				return nil
+			case err == nil:
+				loaded[manifest] = true
+				s.lostKeys.Delete(manifest)
+				continue
+			case errors.Is(err, node.ErrAbsent):
+				s.lostKeys.Store(manifest, true)
+				if s.Ready != nil { // the ceremony for which it waits needs a running ward
+					s.ready.Do(s.Ready)
+				}
 			}
-			if err != nil {
-				s.Log.Warn("cannot load the proof keys; the next query tries again", "manifest", fmt.Sprintf("%x", manifest), "err", err)
+			if failedAt[manifest] = time.Now(); !hasFailed {
+				s.Log.Warn("cannot load the proof keys, will retry", "manifest", fmt.Sprintf("%x", manifest), "err", err)
 			}
 		}
 	}
+}
+
+// hasLostProofKeys reports whether this server lacks the keys of a manifest, and no verifier can supply them.
+func (s *Server) hasLostProofKeys(manifest record.Hash) bool {
+	_, isLost := s.lostKeys.Load(manifest)
+	return isLost
 }

@@ -5,12 +5,15 @@ import (
 	"errors"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"statnet/chain/record"
 	"statnet/crypto/zk"
+	"statnet/roles/node"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/wire"
 )
 
 // keyLoader is a Checker that only loads keys.
@@ -65,5 +68,23 @@ func TestSlowPreloadingDoesNotBlockKeyGeneration(t *testing.T) {
 		for _, s := range w.servers {
 			must.Equal(t, s.decryptor(1) != nil, true)
 		}
+	})
+}
+
+func TestAServerSaysThatNoVerifierHasTheProofKeys(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newServerUnderTest(t, fsmtest.Options{Proofs: true})
+		results, ready := make(chan error), make(chan struct{})
+		w.Ready = func() { close(ready) }
+		w.Checker = keyLoader(func(context.Context, record.Hash) error { return <-results })
+		defer testkit.Run(t, w.preloadProofKeys)()
+		for _, err := range []error{errors.New("a verifier is starting"), node.ErrAbsent, nil} {
+			w.requestProofKeys()
+			results <- err
+			<-time.After(preloadRetry)
+			health, _ := w.health()
+			must.Equal(t, health == wire.HealthNoProofKeys, errors.Is(err, node.ErrAbsent))
+		}
+		<-ready
 	})
 }

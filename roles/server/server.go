@@ -114,7 +114,7 @@ type Server struct {
 	Checker   Checker
 	Now       func() time.Time // never earlier than the ledger's time, so that a slow clock misses no step
 	Log       *slog.Logger
-	Ready     func() // called once, when a key generation is active here; may be nil
+	Ready     func() // called once, when a key generation is active here or needs a ceremony first; may be nil
 	// CatchUp blocks until Ledger is as recent as an honest verifier's. If it is nil, Ledger is
 	// assumed to be up to date.
 	CatchUp func(ctx context.Context) error
@@ -128,6 +128,7 @@ type Server struct {
 	release     func() error       // closes what Open opened
 	announceNow chan struct{}      // capacity 1; wakes announceReadiness
 	neededKeys  chan []record.Hash // capacity 1; manifests for preloadProofKeys
+	lostKeys    sync.Map           // the manifests of which no verifier has a file that this server needs
 
 	mu         sync.Mutex
 	decryptors map[uint64]*he.Decryptor               // by key generation; guarded by mu
