@@ -19,6 +19,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
+	"statnet/roles/node/nodeconfig"
 )
 
 // A rehearsal takes the steps of a restore in a scratch folder, except those that need the network. It only reads the backup,
@@ -147,6 +148,9 @@ func (w *ward) rehearseLedger(ctx context.Context, folder backup.Folder, c *cons
 	for _, m := range found.elsewhere {
 		found.committed[m.Path()] = r.Committed(m.Path())
 	}
+	if err := found.findKeyLoss(folder); err != nil {
+		return nil, err
+	}
 	found.lost, err = r.RebuildLists()
 	return found, err
 }
@@ -229,12 +233,20 @@ func (r *rehearsal) reportComputer(c *console) error {
 		return checkNoVerifier(r.elsewhere)
 	}
 	keys := "its keys"
-	if len(r.manifests) > 0 {
+	if len(r.manifests) > 0 && r.keyLoss == backup.NoKeysLost {
 		keys = "its keys, the proof keys"
 	}
 	c.print("The computer would return until %s, with %s and %d records of the ledger. Running gateways would add later records.", formatTime(r.until), keys, r.saved)
 	if r.lost.Audited > 0 {
 		c.warn("the backup lacks the lists of answers of %s. After a restore, disclosure control would refuse the queries that it audits", cli.Count(r.lost.Audited, "result"))
+	}
+	if r.keyLoss != backup.NoKeysLost {
+		return &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: backup: it lacks the newest proof keys",
+			Cause: "a restored ward would record, but answer no query until a new ceremony",
+			Next:  "on the ward's computer, statnet status says whether the keys are lost there too; if so, or after a restore: " + r.ceremonyCommand(nodeconfig.SystemWard)}
+	}
+	if len(r.manifests) > 0 {
+		c.print("If the proof keys were replaced after that time, the restored ward would need a new ceremony: %s", r.ceremonyCommand(nodeconfig.SystemWard))
 	}
 	return nil
 }

@@ -312,3 +312,22 @@ func TestARehearsalTakesNoFlagThatChangesTheWard(t *testing.T) {
 	}
 	must.OK(t, (&options{rehearses: true, restore: "nas", file: "ward.yaml", without: []string{"gw-1"}}).checkBackupFlags())
 }
+
+func TestLostProofKeysFailARehearsalButNoRestore(t *testing.T) {
+	withDrill(t, func(d *drill) {
+		w, err := restoreKeys(d.Context(), options{restore: d.nas, answers: strings.NewReader(d.passphrase)}, testkit.PrivateDir(d), &console{err: io.Discard})
+		must.OK(d, err)
+		folder, _ := d.folder()
+		r, err := w.rehearseLedger(d.Context(), folder, &console{err: io.Discard})
+		must.OK(d, err)
+		r.manifests = []record.Hash{{1}}
+		must.OK(d, r.findKeyLoss(folder))
+		must.OK(d, w.rehearseNodes(d.Context(), r))
+		known, isKnown := errors.AsType[*cli.Error](r.reportComputer(&console{out: io.Discard}))
+		must.Equal(d, isKnown, true)
+		must.HasSuffix(d, known.Next, "sudo statnet ceremony run keys-after-01000000")
+
+		must.OK(d, r.checkKeysOffered(nil))
+		must.Equal(d, cli.CodeOf(r.checkKeysOffered([]string{"gateway/gw-1"})), cli.Unavailable)
+	})
+}

@@ -1,6 +1,7 @@
 package up
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -18,6 +19,7 @@ import (
 	"statnet/internal/disk"
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
+	"statnet/roles/node/health"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/node/provision"
 	"statnet/roles/verifier"
@@ -77,8 +79,15 @@ func restore(ctx context.Context, o options, c *console) error {
 			return err
 		}
 	}
+	if ledger.isWhole {
+		c.print("No record is lost.")
+	}
 	c.print("%s is restored. Its former computer must never run again. Results that no doctor had fetched must be queried again.", w.Name)
 	c.print("%s", w.unrestoredText(o, ledger.created, ledger.roster))
+	if ledger.keyLoss != backup.NoKeysLost {
+		c.warn("the backup lacks the newest proof keys. The gateways go on recording, but no query is answered until a new ceremony\n  once the ward runs: %s",
+			ledger.ceremonyCommand(o.dir))
+	}
 	return nil
 }
 
@@ -166,10 +175,37 @@ type rebuiltLedger struct {
 	replaced  []record.Hash   // of those that only audits need
 	created   *config.Cluster // the roster of cluster.yaml
 	roster    *config.Cluster // the newest one
+
+	isWhole bool            // no record is lost
+	offered backup.KeyFiles // by the surviving nodes
+	keyLoss backup.KeyLoss  // of the proof keys in force
+}
+
+// findKeyLoss sets keyLoss. The keys of cluster.yaml cannot be done without, because no node starts without them.
+func (l *rebuiltLedger) findKeyLoss(folder backup.Folder) (err error) {
+	if len(l.manifests) > 0 && !bytes.Equal(l.created.Proofs.Manifest, l.manifests[len(l.manifests)-1][:]) {
+		l.keyLoss, err = folder.LossOf(l.manifests[len(l.manifests)-1], l.offered)
+	}
+	return err
+}
+
+func (l rebuiltLedger) ceremonyCommand(ward string) string {
+	return health.CeremonyCommand(ward, l.manifests[len(l.manifests)-1])
+}
+
+// checkKeysOffered returns an error if a node may have the verifying keys that the restore lacks. Without them the
+// epochs that gateways have signed since would be lost.
+func (l rebuiltLedger) checkKeysOffered(withheld []string) error {
+	if l.keyLoss != backup.AllKeysLost || len(withheld) == 0 {
+		return nil
+	}
+	return &cli.Error{Code: cli.Unavailable, What: "restore the newest proof keys: the backup ends before them",
+		Cause: "statnet 0.11 or earlier, which does not send them, runs on " + strings.Join(withheld, ", "),
+		Next:  "install this version there and restart it, then run this command again"}
 }
 
 func describeRebuilt(operator *node.Node, r *backup.Rebuild) rebuiltLedger {
-	l := rebuiltLedger{saved: r.Saved, replaced: backup.ReplacedManifests(r.Ledger), created: operator.Cluster}
+	l := rebuiltLedger{saved: r.Saved, replaced: backup.ReplacedManifests(r.Ledger), created: operator.Cluster, offered: r.Keys}
 	r.Ledger.View(func(s *fsm.State) { l.manifests, l.roster = backup.ManifestsOf(operator.Cluster, s), s.Cluster() })
 	return l
 }
@@ -208,10 +244,18 @@ func (w *ward) rebuildLedger(ctx context.Context, o options, former formerComput
 	if err != nil {
 		return rebuiltLedger{}, err
 	}
+	ledger := describeRebuilt(operator, r)
+	if err := ledger.findKeyLoss(former.folder); err != nil {
+		return rebuiltLedger{}, explainBackup(err)
+	}
+	if err := ledger.checkKeysOffered(r.WithheldKeys()); err != nil {
+		return rebuiltLedger{}, err
+	}
 	if err := reportLosses(o, r, lost, c); err != nil {
 		return rebuiltLedger{}, err
 	}
-	return describeRebuilt(operator, r), r.SavePartial(operator.Config.DataDir)
+	ledger.isWhole = len(o.without) == 0 && lost.Audited == 0
+	return ledger, r.SavePartial(operator.Config.DataDir)
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
@@ -233,9 +277,6 @@ func reportLosses(o options, r *backup.Rebuild, lost backup.Losses, c *console) 
 	if lost.Audited > 0 {
 		c.warn("%s lack their lists of answers. Disclosure control needs them, and from now on refuses the queries that it audits", cli.Count(lost.Audited, "result"))
 	}
-	if len(o.without) == 0 && lost.Audited == 0 {
-		c.print("No record is lost.")
-	}
 	return nil
 }
 
@@ -252,7 +293,7 @@ func (w *ward) restoreNodes(folder backup.Folder, ledger rebuiltLedger) error {
 func restoreNode(cfg *config.Node, folder backup.Folder, ledger rebuiltLedger, rebuilt string) error {
 	manifests := ledger.manifests
 	if cfg.Proofs.Manifest != "" { // those of cluster.yaml
-		if err := folder.RestoreProofKeys(filepath.Dir(cfg.Proofs.Manifest), manifests[0], provision.ProvingKeysOf(cfg.Role)); err != nil {
+		if err := folder.RestoreProofKeys(filepath.Dir(cfg.Proofs.Manifest), manifests[0], provision.ProvingKeysOf(cfg.Role), ledger.offered); err != nil {
 			return err
 		}
 		manifests = manifests[1:]
@@ -265,13 +306,20 @@ func restoreNode(cfg *config.Node, folder backup.Folder, ledger rebuiltLedger, r
 		return err
 	}
 	defer n.Close()
+	prove := provision.ProvingKeysOf(cfg.Role)
+	switch ledger.keyLoss {
+	case backup.ProvingKeysLost:
+		prove = nil
+	case backup.AllKeysLost:
+		manifests = nil
+	}
 	for _, manifest := range manifests {
-		if err := folder.RestoreProofKeys(n.Proofs.Folder(manifest), manifest, provision.ProvingKeysOf(cfg.Role)); err != nil {
+		if err := folder.RestoreProofKeys(n.Proofs.Folder(manifest), manifest, prove, ledger.offered); err != nil {
 			return err
 		}
 	}
 	for _, manifest := range ledger.replaced {
-		_ = folder.RestoreProofKeys(n.Proofs.Folder(manifest), manifest, nil) // an audit names the keys that it lacks
+		_ = folder.RestoreProofKeys(n.Proofs.Folder(manifest), manifest, nil, ledger.offered) // an audit names the keys that it lacks
 	}
 	return verifier.Rebuild(n, rebuilt)
 }

@@ -125,7 +125,7 @@ func (r *roster) awaitLeader(ctx context.Context) error {
 const holdGrace = 20 * time.Second
 
 // awaitShares returns once every server has a share of the collective key, or when they cannot generate one: the verifiers
-// hold, or a server on another machine does not answer.
+// hold, the proof keys are lost, or a server on another machine does not answer.
 func (r *roster) awaitShares(ctx context.Context, c *console) error {
 	for began, isFirst := time.Now(), true; ; isFirst = false {
 		now := health.Of(ctx, r.operator)
@@ -133,7 +133,7 @@ func (r *roster) awaitShares(ctx context.Context, c *console) error {
 			return nil
 		}
 		lacking := now.ServersWithoutShare()
-		if len(lacking) == 0 {
+		if _, needsCeremony := now.WithoutProofKeys(); needsCeremony || len(lacking) == 0 {
 			return nil
 		}
 		if i := slices.IndexFunc(lacking, r.isAbsentElsewhere); i >= 0 {

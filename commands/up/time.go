@@ -21,6 +21,10 @@ func warnOfHold(now *health.Cluster, c *console) (warned bool) {
 		c.warn("no query is answered yet: %s %s\n  %s", n.Path, n.Health, n.Remedy)
 		return true
 	}
+	if n, isLacking := now.WithoutProofKeys(); isLacking {
+		c.warn("no query is answered yet: %s %s\n  %s", n.Path, n.Health, n.Remedy)
+		return true
+	}
 	n, isFull := now.OutOfSpace()
 	if isFull {
 		c.warn("%s stores no keys or answers: %s\n  %s", n.Path, n.Health, n.Remedy)

@@ -1,6 +1,7 @@
 package issuer
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -275,10 +276,8 @@ func (k *keeper) write(ctx context.Context, folder backup.Folder) error {
 	k.ledger.View(func(s *fsm.State) {
 		manifests, roster = backup.ManifestsOf(k.node.Cluster, s), s.Cluster()
 	})
-	for _, manifest := range manifests {
-		if err := k.writer.SaveProofKeys(ctx, manifest, k.fetchKeyFile); err != nil {
-			return err
-		}
+	if err := k.saveProofKeys(ctx, folder, manifests, k.fetchKeyFile); err != nil {
+		return err
 	}
 	if err := k.writer.Update(ctx); err != nil {
 		return err
@@ -286,6 +285,32 @@ func (k *keeper) write(ctx context.Context, folder backup.Folder) error {
 	k.saveReplacedKeys(ctx, folder, k.fetchKeyFile)
 	k.checkKeys(folder)
 	return k.keepDeposits(folder, roster)
+}
+
+// saveProofKeys saves the keys of [backup.ManifestsOf]. Keys that no verifier has are reported, but are no fault of the
+// round: only a ceremony replaces them, and that waits for the backup.
+func (k *keeper) saveProofKeys(ctx context.Context, folder backup.Folder, manifests []record.Hash, fetch backup.Fetch) error {
+	var whole record.Hash
+	isLacking := false
+	for _, manifest := range manifests {
+		err := k.writer.SaveProofKeys(ctx, manifest, fetch)
+		isOfGenesis := bytes.Equal(manifest[:], k.node.Cluster.Proofs.Manifest) // no node starts without those
+		switch {
+		case err == nil:
+			whole = manifest
+		case errors.Is(err, node.ErrAbsent) && !isOfGenesis:
+			isLacking = true
+			if err := folder.SaveVerifyingKeys(ctx, []record.Hash{manifest}, fetch); err != nil && !errors.Is(err, node.ErrAbsent) {
+				return err
+			}
+		default:
+			return err
+		}
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.report.ProofKeys, k.report.LacksProofKeys = whole, isLacking
+	return nil
 }
 
 // saveReplacedKeys saves the verifying keys that audits of earlier proofs need. A failure is no

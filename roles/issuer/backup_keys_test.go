@@ -48,3 +48,16 @@ func TestLostReplacedKeysAreSoughtHourlyAndForANewWriter(t *testing.T) {
 		must.Equal(t, countAttempts(), 3)
 	})
 }
+
+func TestProofKeysThatNoVerifierHasDoNotStopTheBackup(t *testing.T) {
+	k := startBackupOffice(t).keeper
+	must.OK(t, k.openWriter(k.folder))
+	save := func(answer error) error {
+		fetch := func(context.Context, record.Hash, int64) ([]byte, error) { return nil, answer }
+		return k.saveProofKeys(t.Context(), k.folder, []record.Hash{{1}}, fetch)
+	}
+	must.Is(t, save(context.DeadlineExceeded), context.DeadlineExceeded)
+	must.Equal(t, k.currentReport().LacksProofKeys, false)
+	must.OK(t, save(node.ErrAbsent))
+	must.Equal(t, k.currentReport().LacksProofKeys, true)
+}

@@ -42,7 +42,7 @@ func (n *Node) offerOnce(ctx context.Context, ledger backup.Ledger, signed backu
 		n.Log.Error("a restore wants the ledger, but a verifier still answers: stop the ward's former computer")
 		return
 	}
-	err = n.Issuer().PutCopy(ctx, func(w io.Writer) error { return backup.WriteCopy(w, ledger, from, signed) })
+	err = n.Issuer().PutCopy(ctx, func(w io.Writer) error { return backup.WriteCopy(w, ledger, from, n.Proofs.VerifyingKeys(), signed) })
 	if err != nil {
 		n.Log.Error("the ward's restore has not accepted this node's copy of the ledger", "err", err)
 		return

@@ -83,7 +83,9 @@ func (w *Writer) SaveProofKeys(ctx context.Context, manifest record.Hash, fetch 
 	}
 	err := eachProofFile(manifest, zk.Circuits(), func(file zk.File) ([]byte, error) {
 		data, err := w.folder.saveProofFile(ctx, file, fetch)
-		w.sizes[w.folder.proofFile(file.SHA256)] = int64(len(data))
+		if err == nil {
+			w.sizes[w.folder.proofFile(file.SHA256)] = int64(len(data))
+		}
 		return data, err
 	})
 	if err == nil {
@@ -117,13 +119,49 @@ func (f Folder) saveProofFile(ctx context.Context, file zk.File, fetch Fetch) ([
 	return f.readProofFile(file)
 }
 
+// KeyFiles holds files of proof keys by their digests. A restore gets them from the surviving nodes.
+type KeyFiles map[record.Hash][]byte
+
+// findProofFile returns a key file from the folder or, if that has no good one, from offered.
+func (f Folder) findProofFile(file zk.File, offered KeyFiles) ([]byte, error) {
+	data, err := f.readProofFile(file)
+	if other, ok := offered[file.SHA256]; ok && err != nil {
+		return other, nil
+	}
+	return data, err
+}
+
+// KeyLoss says what a restore lacks of a set of proof keys. Any loss needs a new ceremony.
+type KeyLoss int
+
+// The values of [KeyLoss].
+const (
+	NoKeysLost      KeyLoss = iota
+	ProvingKeysLost         // verifiers can still accept what gateways have proven
+	AllKeysLost
+)
+
+// LossOf returns which keys of a manifest are neither in the folder nor offered. A damaged file is an error, because a
+// snapshot may have it.
+func (f Folder) LossOf(manifest record.Hash, offered KeyFiles) (KeyLoss, error) {
+	find := func(file zk.File) ([]byte, error) { return f.findProofFile(file, offered) }
+	loss, err := AllKeysLost, eachProofFile(manifest, nil, find)
+	if err == nil {
+		loss, err = ProvingKeysLost, eachProofFile(manifest, zk.Circuits(), find)
+	}
+	if errors.Is(err, os.ErrNotExist) {
+		return loss, f.Check() // the whole disk may have gone
+	}
+	return NoKeysLost, err
+}
+
 // RestoreProofKeys writes a manifest, its verifying keys and the proving keys of some circuits to dir.
-func (f Folder) RestoreProofKeys(dir string, manifest record.Hash, prove []zk.Circuit) error {
+func (f Folder) RestoreProofKeys(dir string, manifest record.Hash, prove []zk.Circuit, offered KeyFiles) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
 	return eachProofFile(manifest, prove, func(file zk.File) ([]byte, error) {
-		data, err := f.readProofFile(file)
+		data, err := f.findProofFile(file, offered)
 		if err != nil {
 			return nil, fmt.Errorf("restore the proof key %s: %w", file.Name, err)
 		}

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"maps"
@@ -35,6 +36,9 @@ type Rebuild struct {
 	// Partial has the lists that lack a lost gateway's SAMPLEs, of this restore and of earlier ones.
 	Partial []List
 
+	// Keys has the files of proof keys that came with the copies.
+	Keys KeyFiles
+
 	index  *samples.Index
 	blobs  *blob.Store
 	copies map[string]Records // by path; their leaves are only those that no checkpoint covers
@@ -42,7 +46,7 @@ type Rebuild struct {
 
 // StartRebuild reads a backup folder into the empty folder dir. See [IsDamage] for its errors.
 func StartRebuild(ctx context.Context, dir string, from Folder, genesis []byte, cluster *config.Cluster) (_ *Rebuild, err error) {
-	r := &Rebuild{copies: map[string]Records{}}
+	r := &Rebuild{Keys: KeyFiles{}, copies: map[string]Records{}}
 	if r.blobs, err = blob.Open(filepath.Join(dir, rebuiltBlobs), 0); err != nil {
 		return nil, err
 	}
@@ -119,7 +123,12 @@ func (r *Rebuild) AddCopy(path string, c Records) error {
 	if err := r.Ledger.Add(c.From, c.Leaves[:covered], c.Note); err != nil {
 		return err
 	}
-	r.copies[path] = Records{From: c.From + uint64(covered), Leaves: slices.Clone(c.Leaves[covered:]), Signed: c.Signed}
+	r.copies[path] = Records{From: c.From + uint64(covered), Leaves: slices.Clone(c.Leaves[covered:]), Signed: c.Signed, Keys: c.Keys}
+	if c.Keys != nil {
+		for _, file := range c.Keys.Files {
+			r.Keys[sha256.Sum256(file)] = file
+		}
+	}
 	return nil
 }
 
@@ -136,6 +145,11 @@ func (r *Rebuild) Committed(path string) time.Time {
 func (r *Rebuild) HasCopy(path string) bool {
 	_, has := r.copies[path]
 	return has
+}
+
+// WithheldKeys returns the paths of the nodes whose builds send no proof keys with their copies.
+func (r *Rebuild) WithheldKeys() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.copies)), func(path string) bool { return r.copies[path].Keys != nil })
 }
 
 // AddTails adds the leaves that a node holds beyond its checkpoint, as it does while it catches up. They are validated like

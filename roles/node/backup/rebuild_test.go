@@ -110,7 +110,7 @@ func (w *ward) startRebuild() (*Rebuild, error) {
 // copyOf sends a gateway's copy through its encoding. The gateway knows no decision that its ledger lacks.
 func (w *ward) copyOf(path string, l Ledger, from uint64) Records {
 	sent := testkit.Written(w.t, func(out io.Writer) error {
-		return WriteCopy(out, l, from, func(_ uint64, add func(Signed) error) (err error) {
+		return WriteCopy(out, l, from, [][]byte{[]byte("a key of " + path)}, func(_ uint64, add func(Signed) error) (err error) {
 			for _, s := range w.signed[path] {
 				if s.Batch >= l.Size() {
 					s.Batch = 0
@@ -292,7 +292,9 @@ func TestAnOldComputerDoesNotShortenTheBackup(t *testing.T) {
 }
 
 func FuzzReadCopy(f *testing.F) {
-	f.Add(testkit.Written(f, func(w io.Writer) error { return WriteCopy(w, &prefix{[][]byte{{1}, {2}}, []byte("note")}, 1, nil) }))
+	f.Add(testkit.Written(f, func(w io.Writer) error {
+		return WriteCopy(w, &prefix{[][]byte{{1}, {2}}, []byte("note")}, 1, [][]byte{{3}}, nil)
+	}))
 	f.Fuzz(func(t *testing.T, sent []byte) {
 		if c, err := ReadCopy(bytes.NewReader(sent)); err == nil && len(c.Leaves)+len(c.Signed) > len(sent) {
 			t.Errorf("%d bytes give %d leaves and %d records", len(sent), len(c.Leaves), len(c.Signed))

@@ -19,6 +19,15 @@ type Records struct {
 
 	Lists  []List   `cbor:"Lists"`  // in the folder: those of its BATCHes, TALLYs and ENDs, and the packs
 	Signed []Signed `cbor:"Signed"` // from a gateway: its entries of these lists
+
+	// Keys has the manifests and verifying keys of a surviving node, which may be newer than the folder's. It is nil in
+	// the folder, and in a copy from statnet 0.11 or earlier.
+	Keys *OfferedKeys `cbor:"Keys,omitempty"`
+}
+
+// OfferedKeys are files of proof keys. Their digests identify them.
+type OfferedKeys struct {
+	Files [][]byte `cbor:"Files"`
 }
 
 // List is a list of SAMPLEs or of answers, or a pack of epoch proofs; see packs.go.
@@ -62,9 +71,9 @@ type Ledger interface {
 // EachSigned calls add for a gateway's SAMPLEs and ANSWERs that leaves from an index on may name, the SAMPLEs in order.
 type EachSigned func(from uint64, add func(Signed) error) error
 
-// WriteCopy writes the leaves of a ledger from an index on, and its checkpoint. signed is nil for a server.
-func WriteCopy(w io.Writer, l Ledger, from uint64, signed EachSigned) error {
-	out, part := cbor.NewEncoder(w), Records{From: from, Note: l.Checkpoint()}
+// WriteCopy writes the leaves of a ledger from an index on, its checkpoint, and files of proof keys. signed is nil for a server.
+func WriteCopy(w io.Writer, l Ledger, from uint64, keys [][]byte, signed EachSigned) error {
+	out, part := cbor.NewEncoder(w), Records{From: from, Note: l.Checkpoint(), Keys: &OfferedKeys{keys}}
 	flushIfFull := func() error {
 		if len(part.Leaves)+len(part.Signed) < copyPart {
 			return nil

@@ -120,7 +120,7 @@ func TestReplacedVerifyingKeysAreSavedAsFarAsTheyExist(t *testing.T) {
 	must.Is(t, w.folder.SaveVerifyingKeys(t.Context(), replaced, fetch), ErrExpired)
 	must.OK(t, writer.Update(t.Context()))
 	dir := t.TempDir()
-	must.OK(t, w.folder.RestoreProofKeys(dir, manifest, nil))
+	must.OK(t, w.folder.RestoreProofKeys(dir, manifest, nil, nil))
 	must.Equal(t, string(testkit.Read(t, dir, string(zk.Epoch)+".vk")), "a key")
 }
 

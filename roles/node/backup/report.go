@@ -1,9 +1,13 @@
 package backup
 
 import (
+	"encoding/hex"
 	"errors"
+	"strconv"
 	"strings"
 	"time"
+
+	"statnet/chain/record"
 )
 
 // After these times a backup, or a gateway's newest deposit, is stale. Both are normally renewed within five minutes.
@@ -23,6 +27,9 @@ type Report struct {
 	Fault    string               // why it has failed
 	Deposits map[string]time.Time // the newest of each gateway of the roster, by id; zero for none
 
+	ProofKeys      record.Hash // the manifest of the newest proof keys that the folder has whole; zero for none
+	LacksProofKeys bool        // neither the folder nor any verifier has all files of the keys in force
+
 	KeysFault string            // why the archive of keys would not restore
 	Damaged   map[string]string // what is wrong with the deposits that the folder holds, by the gateway's id
 	Refused   map[string]string // why the folder has not taken a gateway's deposit, by its id
@@ -30,7 +37,7 @@ type Report struct {
 
 // HasBadFiles reports whether the keys or a gateway's deposits are damaged, or a deposit could not be stored.
 func (r Report) HasBadFiles() bool {
-	return r.KeysFault != "" || len(r.Damaged) > 0 || len(r.Refused) > 0
+	return r.KeysFault != "" || r.LacksProofKeys || len(r.Damaged) > 0 || len(r.Refused) > 0
 }
 
 // The keys of a [Report] among the details of the issuer's status.
@@ -40,6 +47,8 @@ const (
 	triedKey      = "backup_tried"
 	faultKey      = "backup_fault"
 	keysFaultKey  = "backup_keys_fault"
+	proofKeysKey  = "backup_proof_keys"
+	lacksKeysKey  = "backup_lacks_proof_keys"
 	depositPrefix = "deposit "
 	damagedPrefix = "deposit_damaged "
 	refusedPrefix = "deposit_refused "
@@ -56,6 +65,7 @@ func (r Report) AddTo(detail map[string]string) {
 		detail[depositPrefix+id] = newest.UTC().Format(time.RFC3339)
 	}
 	detail[keysFaultKey] = r.KeysFault
+	detail[proofKeysKey], detail[lacksKeysKey] = hex.EncodeToString(r.ProofKeys[:]), strconv.FormatBool(r.LacksProofKeys)
 	for id, damage := range r.Damaged {
 		detail[damagedPrefix+id] = damage
 	}
@@ -73,6 +83,10 @@ func ReportIn(detail map[string]string) Report {
 		r.Deposits[id], _ = time.Parse(time.RFC3339, newest)
 	}
 	r.KeysFault, r.Damaged, r.Refused = detail[keysFaultKey], withPrefix(detail, damagedPrefix), withPrefix(detail, refusedPrefix)
+	if manifest, err := hex.DecodeString(detail[proofKeysKey]); err == nil && len(manifest) == len(r.ProofKeys) {
+		r.ProofKeys = record.Hash(manifest)
+	}
+	r.LacksProofKeys, _ = strconv.ParseBool(detail[lacksKeysKey])
 	return r
 }
 

@@ -8,10 +8,12 @@ import (
 	"strings"
 	"time"
 
+	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
+	"statnet/wire"
 )
 
 // Backup is the state of a ward's backup. Its methods accept nil, which is that of any other cluster.
@@ -30,13 +32,19 @@ type Backup struct {
 	// IsCurrent is set if the folder has the whole ledger, whether or not it has the keys and current deposits.
 	IsCurrent bool `json:"-"`
 
+	// ProofKeys is the manifest of the newest proof keys that the folder has whole.
+	ProofKeys record.Hash `json:"-"`
+
 	// Overdue lists the gateways whose deposits are old, if nothing else is wrong.
 	Overdue []string `json:"-"`
 
 	unstarted []string // those of Without that have never sent a deposit
 }
 
-const noBackup = "none"
+const (
+	noBackup       = "none"
+	issuerIsSilent = "the issuer, which keeps it, does not answer"
+)
 
 const gatewayLog = "on its machine: journalctl -u statnet-gateway"
 
@@ -63,7 +71,7 @@ func (c *Cluster) backupIn(dir string, issuer *Issuer, service nodeconfig.Servic
 		}
 	}
 	if issuer.Health == unreachable {
-		b.Health, b.Remedy = "the issuer, which keeps it, does not answer", issuer.Remedy
+		b.Health, b.Remedy = issuerIsSilent, issuer.Remedy
 		return b
 	}
 	b.judge(c, issuer.backup, service, time.Now())
@@ -102,7 +110,7 @@ func (b *Backup) judge(c *Cluster, r backup.Report, issuer nodeconfig.Service, n
 	case now.Sub(r.Saved) > backup.MaxAge:
 		b.Health, b.Remedy = "it is stale since "+formatTime(r.Saved), "check that its disk or NAS answers; "+issuer.Log()
 	default:
-		b.IsCurrent = true
+		b.IsCurrent, b.ProofKeys = true, r.ProofKeys
 		b.Health, b.Remedy = b.judgeFiles(c, r, issuer, now)
 	}
 }
@@ -118,6 +126,8 @@ func (b *Backup) judgeFiles(c *Cluster, r backup.Report, issuer nodeconfig.Servi
 	switch {
 	case r.KeysFault != "":
 		return "the computer's keys would not restore: " + cli.Printable(r.KeysFault), b.renewCommand(issuer)
+	case r.LacksProofKeys:
+		return "it " + wire.HealthNoProofKeys, c.operatorCommand(ceremonyAfter(c.manifest))
 	case len(r.Refused) > 0:
 		return "it has refused a deposit of " + listByGateway(r.Refused),
 			"make room on its disk and check that it is writable, or name a larger one: " + issuer.Start() + " --backup-to DIR. The gateway tries again within an hour, and when it is restarted"

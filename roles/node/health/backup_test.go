@@ -44,6 +44,7 @@ func TestOnlyACurrentBackupIsOK(t *testing.T) {
 		"keys would not restore: empty":      {backup.Report{Dir: dir, Saved: now, KeysFault: "empty"}, cli.Unavailable},
 		"cannot restore gw-1: empty":         {backup.Report{Dir: dir, Saved: now, Damaged: map[string]string{"gw-1": "empty"}}, cli.Unavailable},
 		"refused a deposit of gw-2: full":    {backup.Report{Dir: dir, Saved: now, Refused: map[string]string{"gw-2": "full"}}, cli.Unavailable},
+		"statnet ceremony run keys-after":    {backup.Report{Dir: dir, Saved: now, LacksProofKeys: true}, cli.Unavailable},
 		"statnet-backup away":                {backup.Report{Dir: dir, Fault: "read ward.age: " + backup.ErrDamaged.Error()}, cli.Unavailable},
 		"has not brought it up to date":      {backup.Report{Dir: dir}, cli.Unavailable},
 		"wait a minute; if nothing changes:": {backup.Report{Dir: "/mnt/former", Saved: now}, cli.Unavailable},

@@ -71,6 +71,9 @@ func Of(ctx context.Context, n *node.Node) *Cluster {
 	if ward := nodeconfig.WardOf(n.Config.Dir); ward != "" {
 		c.wardDir = filepath.Join(ward, nodeconfig.ClusterDir)
 	}
+	if n.Config.Role == config.RoleOperator {
+		c.operatorFile = n.Config.File
+	}
 	c.addRemedies()
 	if end := node.RootEndOf(n.Config, time.Now()); end != nil {
 		c.RootExpires = end.At

@@ -228,6 +228,20 @@ func (s *Store) File(digest record.Hash) ([]byte, error) {
 	return nil, fs.ErrNotExist
 }
 
+// VerifyingKeys returns every manifest and verifying key that can be read, in any order. A set has some 12 kB.
+func (s *Store) VerifyingKeys() (files [][]byte) {
+	s.indexFiles() // with those of a set whose proving keys have not arrived
+	for _, path := range *s.files.Load() {
+		if filepath.Ext(path) != ".vk" && filepath.Base(path) != zk.ManifestFile(record.Hash{}).Name {
+			continue
+		}
+		if data, err := os.ReadFile(path); err == nil {
+			files = append(files, data)
+		}
+	}
+	return files
+}
+
 // indexFiles rebuilds the index for [Store.File]. It skips unreadable directories.
 func (s *Store) indexFiles() {
 	files := map[record.Hash]string{}
