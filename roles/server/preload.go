@@ -48,7 +48,8 @@ func (s *Server) preloadProofKeys(ctx context.Context) error {
 		}
 		for _, manifest := range manifests {
 			before, hasFailed := failedAt[manifest]
-			if loaded[manifest] || hasFailed && time.Since(before) < preloadRetry {
+			isPausing := hasFailed && time.Since(before) < preloadRetry
+			if loaded[manifest] || isPausing {
 				continue
 			}
 			_, err := s.Checker.VerifyBatch(ctx, manifest, nil)
