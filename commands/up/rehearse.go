@@ -46,6 +46,7 @@ func rehearse(ctx context.Context, o options, c *console) error {
 	if err != nil {
 		return err
 	}
+	began := time.Now() // the backup of an old ward takes long to read, and goes on meanwhile
 	r, err := rehearseComputer(ctx, o, passphrase, c)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE) { // the running ward may have replaced that file just then
 		r, err = rehearseComputer(ctx, o, passphrase, c)
@@ -53,7 +54,7 @@ func rehearse(ctx context.Context, o options, c *console) error {
 	if err != nil {
 		return cmp.Or(ctx.Err(), err)
 	}
-	return r.report(ctx, time.Now(), c)
+	return r.report(ctx, began, c)
 }
 
 // rehearseComputer restores the computer's nodes into a scratch folder, and deletes it.
