@@ -26,7 +26,7 @@ func warnOfDeposits(ctx context.Context, w io.Writer, n *node.Node, j wire.JoinR
 	}
 	warn(id, fmt.Sprintf("A card that is enrolled instead starts without the recordings, and those deposits are deleted %d days after its approval.", backup.FormerDays))
 	if j.Replaces != "" {
-		warn(j.Replaces, "The approval of "+id+" deletes those deposits at once.")
+		warn(j.Replaces, fmt.Sprintf("Those deposits are deleted %d days after the approval of %s.", backup.FormerDays, id))
 	}
 }
 

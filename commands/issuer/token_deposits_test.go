@@ -36,7 +36,7 @@ func TestTokenCreateWarnsOfDeposits(t *testing.T) {
 		want        []string // nil for no warning
 	}{
 		{"enrolled again", "--id gw-1", current, []string{"gw-1 has deposits", "sudo statnet restore FILE", "deleted 30 days after"}},
-		{"replaced", "--id gw-9 --replaces gw-1", current, []string{"gw-1 has deposits", "sudo statnet restore FILE", "deletes those deposits at once"}},
+		{"replaced", "--id gw-9 --replaces gw-1", current, []string{"gw-1 has deposits", "sudo statnet restore FILE", "deleted 30 days after the approval of gw-9"}},
 		{"without deposits", "--id gw-2", current, nil},
 		{"new", "--id gw-9", current, nil},
 		{"a doctor", "--id gw-1 --role querier", current, nil},

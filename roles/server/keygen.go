@@ -85,6 +85,8 @@ type generator struct {
 // are not proven with the cluster's current proof keys, which manifest names.
 func (g *generator) advance(ctx context.Context, latest *fsm.Key, next uint64, free bool, manifest record.Hash) error {
 	switch {
+	case g.s.hasLostProofKeys(manifest): // no generation can finish until a ceremony replaces them
+		return nil
 	case latest == nil || latest.Status == fsm.KeyAborted || latest.Status == fsm.KeyRetired:
 		return g.commitNonce(ctx, next)
 	case latest.Status == fsm.KeyRunning && free:
