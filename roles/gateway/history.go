@@ -7,8 +7,8 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/config"
 	"statnet/roles/gateway/intake"
-	"statnet/roles/node/contributor"
 	"statnet/store"
 	"statnet/wire"
 )
@@ -46,7 +46,7 @@ func (g *Gateway) history() wire.History {
 	pending := slices.ContainsFunc(c.stays, func(s stay) bool {
 		return g.collector.Importing(s.id) || s.lasts() && g.collector.State(s.id) == intake.Waiting
 	})
-	inputs := historyInputs{size, g.Store.Generation(), g.Config.Clock.Now().Add(-contributor.MaxAge).Unix() / record.WindowGrain}
+	inputs := historyInputs{size, g.Store.Generation(), g.Config.Clock.Now().Add(-config.MaxCeremonyAge).Unix() / record.WindowGrain}
 	if inputs != c.inputs || c.stored == wire.HistoryUnknown {
 		c.inputs, c.stored = inputs, g.storedHistory(c.stays, inputs.oldestEpoch)
 	}

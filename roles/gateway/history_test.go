@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"statnet/config"
 	"statnet/roles/gateway/intake"
-	"statnet/roles/node/contributor"
 	"statnet/test/must"
 	"statnet/wire"
 )
@@ -13,7 +13,7 @@ import (
 // TestHistory checks both sides of the age up to which proofs may begin by themselves.
 func TestHistory(t *testing.T) {
 	w := newGatewayUnderTest(t)
-	limit := endOf(firstEpoch).Add(contributor.MaxAge)
+	limit := endOf(firstEpoch).Add(config.MaxCeremonyAge)
 	for now, want := range map[time.Time]wire.History{
 		endOf(firstEpoch + 3):   wire.HistoryProvable,
 		limit.Add(-time.Second): wire.HistoryProvable,
@@ -30,7 +30,7 @@ func TestHistory(t *testing.T) {
 // TestHistoryFollowsTheStore checks that an erasure and an import show at once, while the clock and the ledger stand still.
 func TestHistoryFollowsTheStore(t *testing.T) {
 	w := newGatewayUnderTest(t)
-	w.Config.Clock = clockOf(func() time.Time { return endOf(firstEpoch).Add(contributor.MaxAge) })
+	w.Config.Clock = clockOf(func() time.Time { return endOf(firstEpoch).Add(config.MaxCeremonyAge) })
 	must.Equal(t, w.history(), wire.HistoryTooOld)
 	for _, id := range w.assignedIDs() {
 		must.OK(t, w.Store.Forget(id))

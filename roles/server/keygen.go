@@ -98,7 +98,7 @@ func (g *generator) advance(ctx context.Context, latest *fsm.Key, next uint64, f
 	shareLost := latest.Generation == g.lost
 	outdated := latest.Proofs != manifest
 	isOld := latest.Reserved > 0 && g.s.Now().Sub(time.UnixMilli(int64(latest.StartedMS))) > keyLifetime
-	if nearlyUsedUp || isOld || shareLost || outdated {
+	if isWornOut := nearlyUsedUp || isOld; isWornOut || shareLost || outdated {
 		return g.commitNonce(ctx, next)
 	}
 	return nil
