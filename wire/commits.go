@@ -12,13 +12,8 @@ const (
 )
 
 // CommitsPrefix, followed by a gateway's id, is the key under which a server's status holds
-// [Commits.String] of an attached gateway. For any other it holds GatewayLeft if the gateway was
-// once attached there, and otherwise GatewayUnseen if the server is its home.
-const (
-	CommitsPrefix = "commits "
-	GatewayLeft   = "left"
-	GatewayUnseen = "unseen"
-)
+// [Commits.String] of an attached gateway.
+const CommitsPrefix = "commits "
 
 // String returns "pending", "decided" or "unknown".
 func (c Commits) String() string {

@@ -164,11 +164,19 @@ func (s *Store) Get(d Digest, max int64) ([]byte, error) {
 	return data, nil
 }
 
+// WasDamaged reports whether a damaged copy of a blob has been set aside.
+func (s *Store) WasDamaged(d Digest) bool {
+	_, err := os.Stat(s.path(d) + damagedSuffix)
+	return err == nil
+}
+
+const damagedSuffix = ".damaged"
+
 // quarantine renames a damaged file, so that it can be examined and a good copy
 // can take its name. It always returns [ErrDamaged].
 func (s *Store) quarantine(d Digest, size int64) error {
 	path := s.path(d)
-	if err := os.Rename(path, path+".damaged"); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Rename(path, path+damagedSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s: %w: %w", path, ErrDamaged, err)
 	}
 	return fmt.Errorf("%s: %d bytes with another digest: %w", path, size, ErrDamaged)

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"maps"
 	"slices"
 
 	"statnet/chain"
@@ -137,12 +136,12 @@ func (r *repairer) checkWholeJournal() error {
 // repairBlobs verifies the digest of every stored blob, and fetches those that
 // are damaged, or missing although retention requires them.
 func (r *repairer) repairBlobs(ctx context.Context, n *Node) error {
-	damaged := map[blob.Digest]bool{}
+	wanted := map[blob.Digest]bool{}
 	err := n.blobs.Each(func(d blob.Digest) error {
 		r.done.Checked++
 		_, err := n.blobs.Get(d, blob.MaxBlob)
 		if errors.Is(err, blob.ErrDamaged) {
-			damaged[d] = true
+			wanted[d] = true
 			return nil
 		}
 		return err
@@ -150,7 +149,6 @@ func (r *repairer) repairBlobs(ctx context.Context, n *Node) error {
 	if err != nil {
 		return err
 	}
-	wanted := maps.Clone(damaged)
 	if err := n.forEachRetainedBlob(n.LedgerTime(), func(d blob.Digest) { wanted[d] = true }); err != nil {
 		return err
 	}
@@ -165,7 +163,7 @@ func (r *repairer) repairBlobs(ctx context.Context, n *Node) error {
 			r.done.Awaited = append(r.done.Awaited, fmt.Sprintf("%x", d))
 		case !errors.Is(err, blob.ErrNotFound):
 			return err
-		case damaged[d]:
+		case n.blobs.WasDamaged(d):
 			r.done.Lost = append(r.done.Lost, fmt.Sprintf("%x", d))
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -155,17 +156,26 @@ func TestADamagedBlobIsLostOnlyIfEveryPeerLacksIt(t *testing.T) {
 	}
 }
 
-// TestAMissingBlobIsAwaited has the state after a repair that has deleted a damaged blob, and reached no peer.
-func TestAMissingBlobIsAwaited(t *testing.T) {
+// TestARepeatedRepairStillMissesTheBlob follows the advice of a repair that has reached no peer.
+func TestARepeatedRepairStillMissesTheBlob(t *testing.T) {
 	t.Parallel()
 	l := fsmtest.New(t, fsmtest.Options{})
 	l.Keygen()
-	for peers, isAwaited := range map[Peers]bool{new(blobless): false, new(told): true} {
-		n := stillWithFiles(t, l)
+	n := stillWithFiles(t, l)
+	var needed string
+	must.OK(t, n.forEachRetainedBlob(n.LedgerTime(), func(d blob.Digest) { needed = fmt.Sprintf("%x", d) }))
+	must.OK(t, os.Mkdir(filepath.Join(n.file("blobs"), needed[:2]), 0o700))
+	testkit.Write(t, filepath.Join(n.file("blobs"), needed[:2], needed[2:]), "damage")
+	repair := func(peers Peers) *RepairReport {
 		n.cfg.Peers = peers
 		r := &repairer{done: new(RepairReport)}
 		must.OK(t, r.repairBlobs(t.Context(), n))
-		must.Equal(t, len(r.done.Awaited) > 0, isAwaited)
-		must.Equal(t, r.done.Lost, nil)
+		return r.done
+	}
+	for range 2 {
+		must.Equal(t, slices.Contains(repair(new(told)).Awaited, needed), true)
+	}
+	for range 2 {
+		must.Equal(t, *repair(new(blobless)), RepairReport{Lost: []string{needed}})
 	}
 }

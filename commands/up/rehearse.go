@@ -246,8 +246,5 @@ func (r *rehearsal) reportComputer(c *console) error {
 			Cause: "a restored ward would record, but answer no query until a new ceremony",
 			Next:  "on the ward's computer, statnet status says whether the keys are lost there too; if so, or after a restore: " + r.ceremonyCommand(nodeconfig.SystemWard)}
 	}
-	if len(r.manifests) > 0 {
-		c.print("If the proof keys were replaced after that time, the restored ward would need a new ceremony: %s", r.ceremonyCommand(nodeconfig.SystemWard))
-	}
 	return nil
 }

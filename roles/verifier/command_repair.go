@@ -25,6 +25,7 @@ func repairCommand() *cobra.Command {
 		Use: "repair --config FILE", Short: "Repair a verifier's damaged files from its peers", Args: cobra.NoArgs,
 		Long: `Checks the data directory of a stopped verifier. A damaged ledger.db is rebuilt from raft.db and the records of the
 other verifiers, each of which is validated. Damaged ciphertexts and proofs are fetched again.
+The exit code is 7 while a verifier that may have one does not answer, and 3 if none has it.
 
 The verifier's votes (raft.db) and signatures (signer.journal) exist nowhere else and cannot be repaired. If either
 file is damaged, a ward's computer is restored from its backup, and any other verifier is replaced under a new id. The

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -44,7 +45,7 @@ func (c *Cluster) GatewayWaits(s *fsm.State, now time.Time) (waits []Wait) {
 	isEpochEnding := now.Add(beforeEpochEnd).Sub(now.Add(beforeEpochEnd).Truncate(epoch)) < beforeEpochEnd+afterEpochEnd
 	for _, g := range s.Cluster().Gateways {
 		n := c.Gateway(g.ID)
-		if g.Removed || !maySign(s, n) {
+		if g.Removed || !maySign(s, n.Path, now) {
 			continue
 		}
 		switch w := (Wait{For: n.Path}); {
@@ -62,11 +63,12 @@ func (c *Cluster) GatewayWaits(s *fsm.State, now time.Time) (waits []Wait) {
 	return waits
 }
 
-// maySign reports whether a gateway may have signed a SAMPLE that a BATCH could accept, or may soon do so.
-func maySign(s *fsm.State, n Node) bool {
-	_, isSuspended := s.Suspended(n.Path)
-	hasNeverRun := n.commits == wire.GatewayUnseen && n.Committed == wire.NeverCommitted
-	return !isSuspended && !hasNeverRun && len(s.StaysAt(n.Path)) > 0
+// maySign reports whether a gateway may have signed a SAMPLE that a BATCH could accept, or may soon do so. That
+// includes one that seems never to have run, because its first SAMPLEs may only await a BATCH.
+func maySign(s *fsm.State, gateway string, now time.Time) bool {
+	_, isSuspended := s.Suspended(gateway)
+	isRecent := func(x fsm.Stay) bool { return x.To > uint64(now.Add(-fsm.MaxSampleAge).Unix()) }
+	return !isSuspended && slices.ContainsFunc(s.StaysAt(gateway), isRecent)
 }
 
 const epochUnderWay = "it has an epoch under way"

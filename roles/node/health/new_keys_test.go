@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/chain/samples"
 	"statnet/test/fsmtest"
@@ -23,7 +24,6 @@ func saysOfGateway(commits string, attached ...string) response {
 
 func TestNewKeysWaitForAGatewayOnlyIfItCouldLoseAnEpoch(t *testing.T) {
 	const earlier = "2027-01-01T11:00:00Z"
-	const unseen = wire.GatewayUnseen
 	for name, tt := range map[string]struct {
 		home, standby response
 		committed     string
@@ -36,11 +36,9 @@ func TestNewKeysWaitForAGatewayOnlyIfItCouldLoseAnEpoch(t *testing.T) {
 		"it catches up":            {home: saysOfGateway("pending", "gw-1"), committed: earlier, pace: "{}", want: "catching up"},
 		"it runs 0.11":             {home: saysOfGateway("unknown", "gw-1"), committed: earlier, want: "does not report"},
 		"its server runs 0.11":     {home: saysOfGateway("", "gw-1"), committed: earlier, want: "does not report"},
-		"it has never run":         {home: saysOfGateway(unseen), committed: wire.NeverCommitted},
-		"it left before any BATCH": {home: saysOfGateway(wire.GatewayLeft), committed: wire.NeverCommitted, want: "it is away"},
-		"it has left a standby":    {home: saysOfGateway(unseen), standby: saysOfGateway(wire.GatewayLeft), committed: wire.NeverCommitted, want: "it is away"},
-		"it is with a standby":     {home: saysOfGateway(wire.GatewayLeft), standby: saysOfGateway("decided", "gw-1"), committed: earlier},
-		"it left before an update": {home: saysOfGateway(unseen), committed: earlier, want: "it is away"},
+		"it left before any BATCH": {home: saysOfGateway(""), committed: wire.NeverCommitted, want: "it is away"},
+		"it is with a standby":     {home: saysOfGateway(""), standby: saysOfGateway("decided", "gw-1"), committed: earlier},
+		"it has left":              {home: saysOfGateway(""), committed: earlier, want: "it is away"},
 		"its server is silent":     {home: response{err: errors.New("refused")}, committed: wire.NeverCommitted, want: "it is away"},
 		"6 s before an epoch ends": {home: saysOfGateway("decided", "gw-1"), committed: earlier, after: 114 * time.Second},
 		"5 s before":               {home: saysOfGateway("decided", "gw-1"), committed: earlier, after: 115 * time.Second, want: "an epoch under way"},
@@ -69,6 +67,18 @@ func TestNewKeysWaitForNoGatewayThatCannotHaveSigned(t *testing.T) {
 	withoutPatients := []record.Member{fsmtest.Member("gateway/gw-9")}
 	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Added: withoutPatients, Removed: []string{"gateway/gw-1"}}))
 	must.Equal(t, summarise(l.Cluster, nil).GatewayWaits(l.State, midEpoch), nil)
+}
+
+func TestNewKeysWaitForAnEmptiedGatewayOnlyWhileItsEpochsCouldBeAccepted(t *testing.T) {
+	w := fsmtest.NewWard(fsmtest.Keyed(t, fsmtest.Options{Proofs: true}))
+	for _, patient := range w.Cluster.Gateways[0].Patients {
+		w.Place(patient, "gw-2")
+	}
+	emptied := time.UnixMilli(int64(w.NowMS))
+	for after, isAwaited := range map[time.Duration]bool{fsm.MaxSampleAge - time.Hour: true, fsm.MaxSampleAge + time.Hour: false} {
+		waits := summarise(w.Cluster, nil).GatewayWaits(w.State, emptied.Add(after))
+		must.Equal(t, waits[0].For == "gateway/gw-1", isAwaited)
+	}
 }
 
 func TestARestoreIsAdvisedBeforeARemoval(t *testing.T) {
