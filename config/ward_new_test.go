@@ -26,6 +26,7 @@ func TestAFaultOfAPatchIsReportedOnceAtItsLine(t *testing.T) {
 		{strings.Replace(first, "rr", "edf", 1), 7, "synth, wfdb, rr"},
 		{strings.Replace(first, "patient: a", "patient: 007", 1), 7, `e.g. patient: "007"`},
 		{radio + "}\n", 7, "paired: required for a Bluetooth patch"},
+		{first + "queriers: [{id: q}]\npolicy: [{querier: q, statistics: [profile], signals: [rr], cohorts: [all], min_cohort: 1, purpose: clinical}]\n", 9, "grain: required"},
 		{first + "cohorts: [{id: all, patients: [100]}]\n", 8, `e.g. patients: ["100"]`},
 	} {
 		_, err := ParseNewWard("study.yaml", []byte(head+tt.text))

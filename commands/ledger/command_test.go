@@ -273,7 +273,7 @@ func TestVerifyFile(t *testing.T) {
 		{"keys that are absent", []string{receipt, "--policy", policy, "--keys", dir}, cli.Usage, "manifest.json"},
 	} {
 		out, err := run(t, nowhere, append([]string{"verify"}, tt.args...)...)
-		if cli.CodeOf(err) != tt.code || err != nil && (!strings.Contains(err.Error(), tt.want) || out != "") || err == nil && !strings.HasSuffix(out, "\nOK\n") {
+		if cli.CodeOf(err) != tt.code || err != nil && (!strings.Contains(err.Error(), tt.want) || out != "") || err == nil && !strings.HasSuffix(out, "which confirms no result\n") {
 			t.Errorf("%s: %q, %v, want exit code %d with %q", tt.name, out, err, tt.code, tt.want)
 		}
 	}

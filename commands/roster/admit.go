@@ -83,8 +83,8 @@ func (a *admission) choose(ctx context.Context, list []wire.JoinRequest, name st
 		return a.addDoctors(ctx, name, out)
 	case 1:
 		a.JoinRequest = list[0]
-		role, id, _ := strings.Cut(a.Node, "/")
-		if err := by.checkSeen(role, id); err != nil {
+		_, id, _ := strings.Cut(a.Node, "/")
+		if err := by.checkGiven(a.Node); err != nil {
 			return nil, err
 		}
 		return by.guard(id, a.Fingerprint(), func() (*Outcome, error) { return a.run(ctx) })

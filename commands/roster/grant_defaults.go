@@ -80,7 +80,11 @@ func (g grant) aboutUnnamed(c *config.Cluster, cohort string) config.Rule {
 	model := g.limitsOfNewCohort(c, cohort, own)
 	if g.Purpose == research {
 		if known := slices.Concat(extended, study, own); len(known) > 0 {
-			g.Statistics, g.Signals = orElse(g.Statistics, known[0].Statistics), orElse(g.Signals, known[0].Signals)
+			inherited := known[0].Statistics
+			if !slices.Contains(known[0].Cohorts, cohort) { // one such result would use up the patients of this cohort
+				inherited = without(inherited, []string{config.PerPatient})
+			}
+			g.Statistics, g.Signals = orElse(g.Statistics, inherited), orElse(g.Signals, known[0].Signals)
 		}
 		if len(study) > 0 {
 			model = strictestOf(study)

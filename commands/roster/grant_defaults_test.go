@@ -74,7 +74,7 @@ func TestTheDefaultsOfAGrant(t *testing.T) {
 		"also if she treats one of its patients": {[]string{study, treats}, grant{Cohorts: ids("of12")}, false,
 			[]string{named, "research patients rr of12 0 named: 11 2h 4 50"}},
 		"its doctor does not": {[]string{study}, mean(grant{Cohorts: ids("of12")}), true, []string{"clinical mean rr of12 12 named: 3 5m 32 1000"}},
-		"a researcher stays one in another cohort": {[]string{strings.Replace(study, "dr-a", "dr-b", 1)}, grant{Cohorts: ids("of10")}, false,
+		"a researcher stays one in another cohort": {[]string{strings.Replace(study, "dr-a", "dr-b", 1)}, grant{Cohorts: ids("of10"), Statistics: ids("patients")}, false,
 			[]string{"research patients rr of12 0 named: 11 2h 4 50", "research patients rr of10 0 named: 11 1d 4 50"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -93,6 +93,13 @@ func TestTheDefaultsOfAGrant(t *testing.T) {
 			must.Equal(t, c.Rules("dr-a"), others)
 		})
 	}
+}
+
+func TestNoDefaultCarriesTheStatisticPatientsToAnotherCohort(t *testing.T) {
+	c := clusterWith(t, "{querier: dr-b, statistics: [patients], signals: [rr], cohorts: [of12], min_cohort: 10, purpose: research}")
+	rules := grant{Querier: "dr-b", Cohorts: ids("gone")}.rules(c)
+	must.Equal(t, rules[0].Statistics, config.Statistics())
+	must.Lacks(t, strings.Join(rules[0].Statistics, " "), config.PerPatient)
 }
 
 func TestADoctorWithWholeDaysGetsEveryWindowOfHerFirstPatient(t *testing.T) {

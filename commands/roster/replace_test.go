@@ -63,7 +63,7 @@ func TestAReplacementSaysWhatIsMissing(t *testing.T) {
 			t.Fatalf("%s approves without an officer: %+v, %v", signer, out, err)
 		}
 	}
-	if notes := strings.Join(out.rows().Notes, "\n"); len(out.Missing) != 1 || !strings.Contains(notes, "on an operator's machine: sudo statnet roster approve s4 --fingerprint "+j.Fingerprint()+" --yes --officer-key KEY") {
+	if notes := strings.Join(out.rows().Notes, "\n"); len(out.Missing) != 1 || !strings.Contains(notes, "on an operator's machine: sudo statnet roster approve s4 --fingerprint FINGERPRINT --yes --officer-key KEY") {
 		t.Errorf("missing = %+v, notes = %q; want an officer", out.Missing, notes)
 	}
 }

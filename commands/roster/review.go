@@ -60,7 +60,7 @@ func fileSubject(file string) string {
 
 // review binds an approval to the proposal that its signer has seen, identified by the fingerprint
 // on the command line or, without one, by that of the last preview on this node. With neither, only
-// [review.checkSeen] refuses it.
+// [review.checkGiven] refuses it.
 type review struct {
 	consent
 	previews previews
@@ -86,34 +86,40 @@ func (r review) guard(subject, fingerprint string, approve func() (*Outcome, err
 	return out, err
 }
 
-// seen returns the fingerprint that the signer has seen and where it comes from, or "".
-func (r review) seen(subject string) (fingerprint, source string, err error) {
-	if r.want != "" || !r.yes || r.previews == "" {
-		return r.want, "--fingerprint", nil
-	}
-	if fingerprint, err = r.previews.load(subject); err != nil {
-		return "", "", fmt.Errorf("read the last preview of %s: %w", subject, err)
-	}
-	return fingerprint, "the preview", nil
-}
-
-// checkSeen refuses to sign whichever request of a server or a verifier is pending. The issuer could have filed
-// one with its own keys, and so gain key shares or a vote.
-func (r review) checkSeen(role, id string) error {
-	if !r.yes || role != config.RoleServer && role != config.RoleVerifier {
+// checkGiven refuses to sign the request of a server or a verifier without its fingerprint. The issuer could have
+// filed one with its own keys, and so gain key shares or a vote; a preview shows only what the issuer has.
+func (r review) checkGiven(path string) error {
+	if !r.yes || r.want != "" || !needsFingerprint(path) {
 		return nil
 	}
-	if fingerprint, _, err := r.seen(id); err != nil || fingerprint != "" {
-		return err
-	}
-	return cli.Usagef("the same command with --fingerprint and the value that statnet enroll printed on the machine of "+id+"; get it from that machine's administrator",
-		"--fingerprint: required to approve the %s %s, so nothing was signed", role, id)
+	return cli.Usagef("the same command with --fingerprint FINGERPRINT; "+fingerprintSource(path), "--fingerprint: required to approve %s, so nothing was signed", path)
 }
 
-func (r review) compare(subject, fingerprint string) error {
-	want, source, err := r.seen(subject)
-	if err != nil {
-		return err
+func needsFingerprint(path string) bool {
+	role, _, _ := strings.Cut(path, "/")
+	return role == config.RoleServer || role == config.RoleVerifier
+}
+
+func fingerprintSource(path string) string {
+	return "statnet enroll has printed FINGERPRINT on the machine of " + path + ", so ask its administrator"
+}
+
+// fingerprintFlag returns the flag for a command that another signer is to run. It never has the fingerprint of a server
+// or a verifier, which would then be compared with itself.
+func fingerprintFlag(path, fingerprint string) string {
+	if needsFingerprint(path) {
+		fingerprint = "FINGERPRINT"
+	}
+	return " --fingerprint " + fingerprint
+}
+
+func (r review) compare(subject, fingerprint string) (err error) {
+	want, source := r.want, "--fingerprint"
+	if want == "" && r.yes && r.previews != "" {
+		source = "the preview"
+		if want, err = r.previews.load(subject); err != nil {
+			return fmt.Errorf("read the last preview of %s: %w", subject, err)
+		}
 	}
 	if want != "" && !strings.EqualFold(want, fingerprint) {
 		return &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: approval: " + subject + " differs from " + source + ", so nothing was signed",

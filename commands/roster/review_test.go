@@ -184,9 +184,12 @@ func TestAServerOrVerifierIsNotApprovedUnseen(t *testing.T) {
 
 		_, err = m.approveName(t, j, false, "")
 		must.Is(t, err, errNotSigned)
-		out, err := m.approveName(t, j, true, "")
+		_, err = m.approveName(t, j, true, "")
+		must.Contains(t, err.Error(), "--fingerprint: required")
+
+		out, err := m.approveName(t, j, true, j.Fingerprint())
 		must.OK(t, err)
 		must.Equal(t, len(j.Approvals), 1)
-		must.Contains(t, strings.Join(out.rows().Notes, "\n"), " --fingerprint "+j.Fingerprint()+" --yes")
+		must.Contains(t, strings.Join(out.rows().Notes, "\n"), " --fingerprint FINGERPRINT --yes")
 	}
 }

@@ -122,8 +122,8 @@ func (s Roster) rows() cli.Rows {
 	}
 	for _, w := range s.Waiting {
 		role, _, _ := strings.Cut(w.Path, "/")
-		r.Notes = append(r.Notes, fmt.Sprintf("awaits approval: %s, record key %s; %s: sudo statnet roster approve %s --fingerprint %s",
-			w.Path, w.Key, node.ApprovalHint(role), w.Path, w.Fingerprint))
+		r.Notes = append(r.Notes, fmt.Sprintf("awaits approval: %s, record key %s; %s: sudo statnet roster approve %s%s",
+			w.Path, w.Key, node.ApprovalHint(role), w.Path, fingerprintFlag(w.Path, w.Fingerprint)))
 	}
 	return r
 }

@@ -107,7 +107,7 @@ func onlyFiles(t *testing.T, file func(string) string) {
 	}{
 		{"receipt.tar --policy ward.policy", 3, "ok  sum: "},
 		{"receipt.tar --policy ward.policy --reverify", 3, "NOT CONFIRMED: the figures and the epochs, because the cluster had no proofs"},
-		{"ledger --policy ward.policy", 0, "OK\n"},
+		{"ledger --policy ward.policy", 0, "\nOK: an export of the ledger"},
 		{"receipt.tar --policy wrong.policy", 5, "the receipt does not belong to the cluster of --config or --policy"},
 		{"ledger --policy wrong.policy", 5, "VERIFICATION FAILED"},
 		{"receipt.tar", 2, "--policy: required"},
@@ -115,7 +115,7 @@ func onlyFiles(t *testing.T, file func(string) string) {
 		cmd := exec.Command(filepath.Join(dir, "statnet"), append([]string{"ledger", "verify"}, strings.Fields(tt.args)...)...)
 		cmd.Dir, cmd.Env = dir, []string{"HOME=" + dir}
 		out, _ := cmd.CombinedOutput()
-		if code := cmd.ProcessState.ExitCode(); code != tt.code || !strings.Contains(string(out), tt.want) || (tt.code != 0) == strings.HasSuffix(string(out), "OK\n") {
+		if code := cmd.ProcessState.ExitCode(); code != tt.code || !strings.Contains(string(out), tt.want) || strings.HasSuffix(string(out), "OK\n") {
 			t.Errorf("ledger verify %s = %d, want %d and %q\n%s", tt.args, code, tt.code, tt.want, out)
 		}
 	}

@@ -83,7 +83,7 @@ func TestAServerIsReplaced(t *testing.T) {
 		t.Errorf("ledger log printed %s", out)
 	}
 	n.Kill("v1", "v2", "v3", "v4") // files are verified offline
-	if out := mustRun(t, n.On("dr-a", "ledger", "verify", export)...); !strings.HasSuffix(out, "OK\n") {
+	if out := mustRun(t, n.On("dr-a", "ledger", "verify", export)...); !strings.Contains(out, "\nOK: an export") {
 		t.Errorf("ledger verify of the export:\n%s", out)
 	}
 	why := "NOT CONFIRMED: the figures and the epochs, because the cluster had no proofs"

@@ -101,6 +101,7 @@ func TestOneRecordingIsRefusedForTwoPatients(t *testing.T) {
 	}{
 		"up":                {(*study).prepare, "rr.txt", "rr.txt" + dated},
 		"up, with a copy":   {(*study).prepare, "rr.txt", "copy.txt"},
+		"up, one column":    {(*study).prepare, "rr.txt", "rr.txt, column: 1"},
 		"a founding":        {(*study).readFounder, "rr.txt", "copy.txt"},
 		"init":              {(*study).prepareRemote, "rr.txt", "copy.txt" + dated},
 		"init, both dated":  {(*study).prepareRemote, "rr.txt" + dated, "copy.txt" + dated},
@@ -280,11 +281,15 @@ func TestTheChecksumOfARecordCoversItsSignal(t *testing.T) {
 func TestALeadThatComesOffIsNamed(t *testing.T) {
 	holter, err := os.ReadFile("../../../commands/ecg/testdata/files/lead_comes_off.ecg.gz")
 	must.OK(t, err)
-	s := newStudy(t, "kind: wfdb, file: holter.gz", "kind: wfdb, file: holter.gz, column: 2")
+	s := newStudy(t, "kind: wfdb, file: holter.gz")
 	testkit.Write(t, filepath.Join(s.dir, "holter.gz"), holter)
 	must.OK(t, s.prepare())
 	must.Contains(t, s.said.String(), "warning: p-1: holter.gz: only column 1 (II) was read", "column 2 (V1)", "the key column")
-	must.Lacks(t, s.said.String(), "warning: p-2")
+
+	named := newStudy(t, "kind: wfdb, file: holter.gz, column: 1", "kind: wfdb, file: holter.gz, column: 2")
+	testkit.Write(t, filepath.Join(named.dir, "holter.gz"), holter)
+	must.OK(t, named.prepare())
+	must.Lacks(t, named.said.String(), "warning: p-2")
 }
 
 func TestACohortBelowItsMinimumGetsAWarning(t *testing.T) {
