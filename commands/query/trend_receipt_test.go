@@ -27,3 +27,15 @@ func TestATrendsReceiptIsPrivate(t *testing.T) {
 		must.Equal(t, string(testkit.Read(t, path)), "stored")
 	}
 }
+
+func TestAReportOfIndividualsIsPrivate(t *testing.T) {
+	testkit.NeedLinux(t, "file modes")
+	page := copying(testkit.Write(t, filepath.Join(t.TempDir(), "page"), "ECG"))
+	for isIndividual, want := range map[bool]os.FileMode{true: 0o600, false: 0o644} {
+		path := filepath.Join(t.TempDir(), "report.html")
+		writeReport(path, page, isIndividual, os.Stderr)
+		info, err := os.Stat(path)
+		must.OK(t, err)
+		must.Equal(t, info.Mode().Perm(), want)
+	}
+}

@@ -33,7 +33,11 @@ func disclosureWarnings(s *fsm.State, next *config.Cluster) (out []string) {
 		for _, id := range more {
 			known[record.PseudonymOf(next.Name, id)] = record.Always
 		}
-		if alone := without(idsOf(s, exposedPatients(history, readers, known)), before); len(alone) > 0 {
+		alone := idsOf(s, exposedPatients(history, readers, known))
+		if len(common(before, more)) == 0 { // otherwise a group that was exposed already becomes smaller
+			alone = without(alone, before)
+		}
+		if len(alone) > 0 {
 			out = append(out, fmt.Sprintf("! DISCLOSES %s: %s may name %s from now on, and can subtract them from earlier cohort results",
 				joinNames(alone), person.ID, joinNames(more)))
 		}

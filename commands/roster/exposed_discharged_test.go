@@ -44,6 +44,8 @@ func TestAGrantWarnsOfResultsAboutALostCohort(t *testing.T) {
 	wantLines(t, linesWith("! DISCLOSES", w.do(grantRights(grant{Querier: "dr-a", Patients: ids("p-0001 p-0002 p-0003")}, false)).Changes))
 	wantLines(t, linesWith("! DISCLOSES", w.do(grantRights(grant{Querier: "dr-a", Patients: ids("p-0004")}, false)).Changes),
 		"! DISCLOSES p-0005 p-0006: dr-a may name p-0004 from now on, and can subtract them from earlier cohort results")
+	wantLines(t, linesWith("! DISCLOSES", w.do(grantRights(grant{Querier: "dr-a", Patients: ids("p-0005")}, false)).Changes),
+		"! DISCLOSES p-0006: dr-a may name p-0005 from now on, and can subtract them from earlier cohort results")
 }
 
 // TestAGrantWarnsOfReadersOfFormerMembers checks a querier who has no result of her own, and may query a

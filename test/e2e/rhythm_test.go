@@ -117,7 +117,7 @@ func TestAnHourOfOnePatientStaysClosed(t *testing.T) {
 		}
 		args = append(args, "--rr", testkit.Write(t, filepath.Join(t.TempDir(), fmt.Sprintf("heart-%d.csv", i)), list))
 	}
-	out, _ := harness.Succeeds(t, args...)
+	out, _ := harness.Ends(t, 3, "disclosure control suppressed it", args...)
 	a := harness.Decode[opened](t, out)
 	type cell struct {
 		From  int64

@@ -77,3 +77,10 @@ func TestAnAbsentValueHasNoBound(t *testing.T) {
 	o.Value.Number = ""
 	must.Contains(t, printedAs(t, cli.CSV, o), "max,absent")
 }
+
+func TestTheSlowestRateIsABoundIfManyBeatsWereRejected(t *testing.T) {
+	for percent, isBound := range map[uint64]bool{1: false, 2: true} {
+		o := withRejected(t, stat.Spec{Statistic: stat.Min, Signal: stat.HR}, percent).Output
+		must.ContainsIf(t, printedAs(t, cli.CSV, o), "min,at most ", isBound)
+	}
+}
