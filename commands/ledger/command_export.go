@@ -138,6 +138,6 @@ func checkExport(path string, policy note.Policy) (Checked, error) {
 		return c, &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: " + strings.SplitN(err.Error(), "\n", 2)[0],
 			Cause: path + " is not what the verifiers co-signed", Next: "keep the file and contact the operators of the verifiers", Err: err}
 	}
-	c.isExport = true
+	c.IsExport = true
 	return c, nil
 }

@@ -89,11 +89,14 @@ func (r review) guard(subject, fingerprint string, approve func() (*Outcome, err
 // checkGiven refuses to sign the request of a server or a verifier without its fingerprint. The issuer could have
 // filed one with its own keys, and so gain key shares or a vote; a preview shows only what the issuer has.
 func (r review) checkGiven(path string) error {
-	if !r.yes || r.want != "" || !needsFingerprint(path) {
+	if isGiven := r.want != "" && r.want != placeholder; !r.yes || isGiven || !needsFingerprint(path) {
 		return nil
 	}
 	return cli.Usagef("the same command with --fingerprint FINGERPRINT; "+fingerprintSource(path), "--fingerprint: required to approve %s, so nothing was signed", path)
 }
+
+// placeholder stands for a fingerprint in a printed command.
+const placeholder = "FINGERPRINT"
 
 func needsFingerprint(path string) bool {
 	role, _, _ := strings.Cut(path, "/")
@@ -108,7 +111,7 @@ func fingerprintSource(path string) string {
 // or a verifier, which would then be compared with itself.
 func fingerprintFlag(path, fingerprint string) string {
 	if needsFingerprint(path) {
-		fingerprint = "FINGERPRINT"
+		fingerprint = placeholder
 	}
 	return " --fingerprint " + fingerprint
 }

@@ -184,8 +184,10 @@ func TestAServerOrVerifierIsNotApprovedUnseen(t *testing.T) {
 
 		_, err = m.approveName(t, j, false, "")
 		must.Is(t, err, errNotSigned)
-		_, err = m.approveName(t, j, true, "")
-		must.Contains(t, err.Error(), "--fingerprint: required")
+		for _, absent := range []string{"", "FINGERPRINT"} {
+			_, err = m.approveName(t, j, true, absent)
+			must.Contains(t, err.Error(), "--fingerprint: required")
+		}
 
 		out, err := m.approveName(t, j, true, j.Fingerprint())
 		must.OK(t, err)

@@ -235,7 +235,7 @@ func (r *rehearsal) reportComputer(c *console) error {
 	}
 	keys := "its keys"
 	if len(r.manifests) > 0 && r.keyLoss == backup.NoKeysLost {
-		keys = "its keys, the proof keys"
+		keys = "its keys, the proof keys of that time"
 	}
 	c.print("The computer would return until %s, with %s and %d records of the ledger. Running gateways would add later records.", formatTime(r.until), keys, r.saved)
 	if r.lost.Audited > 0 {

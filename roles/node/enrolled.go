@@ -339,7 +339,7 @@ func (n *Node) notEnrolled(why error) error {
 	}
 	next := ApprovalHint(n.Config.Role) + ": sudo statnet roster approve " + n.Config.ID
 	if n.Config.Role == config.RoleServer || n.Config.Role == config.RoleVerifier {
-		next += ", and again with --yes if it shows the fingerprint that enroll printed here"
+		next += " --fingerprint FINGERPRINT --yes, with the fingerprint that enroll printed here"
 	} else {
 		next += " --yes"
 	}

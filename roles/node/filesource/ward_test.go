@@ -102,6 +102,8 @@ func TestOneRecordingIsRefusedForTwoPatients(t *testing.T) {
 		"up":                {(*study).prepare, "rr.txt", "rr.txt" + dated},
 		"up, with a copy":   {(*study).prepare, "rr.txt", "copy.txt"},
 		"up, one column":    {(*study).prepare, "rr.txt", "rr.txt, column: 1"},
+		"up, a heading":     {(*study).prepare, "rr.txt, column: RR (ms)", "rr.txt, column: 1"},
+		"up, its case":      {(*study).prepare, "rr.txt, column: RR (ms)", "rr.txt, column: rr (MS)"},
 		"a founding":        {(*study).readFounder, "rr.txt", "copy.txt"},
 		"init":              {(*study).prepareRemote, "rr.txt", "copy.txt" + dated},
 		"init, both dated":  {(*study).prepareRemote, "rr.txt" + dated, "copy.txt" + dated},
