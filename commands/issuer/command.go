@@ -326,6 +326,9 @@ func (o *Outcome) rows() cli.Rows {
 		r.Add("fingerprint", o.Fingerprint)
 	}
 	r.Add("certificate until", o.Expires.Format(time.RFC3339))
+	if o.paper != "" {
+		r.Notes = append(append(r.Notes, ""), strings.Split(o.paper, "\n")...)
+	}
 	if o.note != "" {
 		r.Notes = append(r.Notes, "", o.note)
 	}

@@ -20,6 +20,7 @@ import (
 	"statnet/internal/disk"
 	"statnet/roles/issuer"
 	"statnet/roles/node"
+	"statnet/roles/node/founding"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/node/provision"
 	"statnet/wire"
@@ -49,6 +50,10 @@ type Outcome struct {
 	// Fingerprint identifies the request that the issuer has filed: see [wire.JoinRequest.Fingerprint].
 	Fingerprint string `json:"fingerprint,omitempty"`
 
+	// Passphrase opens the machine's file, and is stored nowhere. It is absent in a ward.
+	Passphrase string `json:"passphrase,omitempty"`
+
+	paper          string // the passphrase, with the command that needs it
 	note           string // where the node was installed
 	access         string // of a gateway: who can grant access to its patients
 	grantFlags     string // of a querier: see [grantFlags]
@@ -142,7 +147,7 @@ func checkFiled(sent, filed wire.JoinRequest) error {
 	return nil
 }
 
-// checkWritten loads the written directory as the node will at its start.
+// checkWritten loads the written directory as the node will at its start. Outside a ward it also seals the machine's file.
 func checkWritten(r Request) (*Outcome, error) {
 	id, file := r.Token.Identity, filepath.Join(r.Dir, provision.NodeFile)
 	n, err := checkFolder(file)
@@ -150,6 +155,17 @@ func checkWritten(r Request) (*Outcome, error) {
 		return nil, err
 	}
 	out := &Outcome{Schema: "statnet.enroll.v1", Node: id.Path(), Dir: r.Dir, Config: file, Expires: n.Credentials.Expires().UTC()}
+	if len(n.Cluster.SharedComputer) == 0 {
+		machine := founding.Sealable{Nodes: []*config.Node{n.Config}}
+		passphrase, err := machine.SealNew()
+		if err != nil {
+			return nil, err
+		}
+		out.Passphrase, out.paper = passphrase.Reveal(), machine.Paper(passphrase)
+		if id.Role == pki.RoleGateway {
+			out.paper += "\nAnother machine will hold its recordings, encrypted. To prevent that, add deposits: false to its node.yaml before it records."
+		}
+	}
 	out.grantFlags = grantFlags(n.Cluster)
 	if warning := n.Cluster.AccessWarning(); warning != "" && id.Role == pki.RoleGateway {
 		out.access = warning + "\nThese numbers are from the cluster's creation; once this gateway is approved, statnet roster show lists today's officers."

@@ -8,7 +8,6 @@ import (
 
 	"statnet/chain"
 	"statnet/config"
-	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/roles/node"
@@ -37,7 +36,10 @@ func (w *ward) saveKeys(folder backup.Folder, passphrase backup.Secret) error {
 		if err := checkKeysOf(n); err != nil {
 			return err
 		}
-		paths = append(paths, keyFilesOf(n)...)
+		paths = append(append(paths, backup.KeyFilesOf(n)...), filepath.Join(n.DataDir, node.RenewedFile), filepath.Join(n.DataDir, chain.InstanceFile))
+		if n.Issuer.On() {
+			paths = append(paths, filepath.Join(n.Dir, backup.KeyFile))
+		}
 	}
 	var files []backup.File
 	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return !exists(path) }) {
@@ -48,21 +50,6 @@ func (w *ward) saveKeys(folder backup.Folder, passphrase backup.Secret) error {
 		files = append(files, backup.File{Name: name, Path: path})
 	}
 	return folder.WriteKeys(passphrase, files)
-}
-
-// keyFilesOf lists what a node may have of identity and configuration. It names each file, so that no other key that
-// lies in the node's folder reaches the backup.
-func keyFilesOf(n *config.Node) []string {
-	k := n.Keys
-	files := append([]string{n.File, n.Cluster, n.Genesis, k.Root, k.Certificate, k.TLSKeyFile, k.RecordKeyFile, k.CosignKeyFile,
-		filepath.Join(n.DataDir, node.RenewedFile), filepath.Join(n.DataDir, chain.InstanceFile)}, k.NextCosignKeyFiles...)
-	if !n.Issuer.On() {
-		return files
-	}
-	for _, role := range pki.Roles {
-		files = append(files, filepath.Join(n.Issuer.Dir, role+".pem"), filepath.Join(n.Issuer.Dir, role+".key"))
-	}
-	return append(files, filepath.Join(n.Dir, backup.KeyFile))
 }
 
 // checkKeysOf refuses the damaged or incomplete identity of a node, which would replace the intact one in the backup.

@@ -25,11 +25,7 @@ func (w *ward) missingNodes() (missing []localNode) {
 
 // explainMissing says how a node of [ward.missingNodes] comes back.
 func (w *ward) explainMissing(n localNode) *cli.Error {
-	next := "put the folder back, or restore its backup: " + nodeconfig.Sudo(w.dir) + "statnet restore FILE" + configFlag(w.file(n.id))
-	if n.command == config.RoleVerifier {
-		next = "put the folder back, but never an older copy. A lost verifier can be replaced only while a quorum remains: " +
-			"statnet token create --role verifier --id NEW --replaces " + n.id
-	}
+	next := "put the folder back, but never an older copy; or restore it from this machine's file: " + nodeconfig.UpWith(w.dir, "--restore FILE")
 	return &cli.Error{Code: cli.Usage, What: n.path + " belongs on this machine, but " + w.file(n.id) + " is missing",
 		Cause: "its folder was moved or lost", Next: next}
 }

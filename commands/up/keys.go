@@ -13,6 +13,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
+	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
 )
 
@@ -68,6 +69,9 @@ func (w *ward) removeOfflineKeys(dir string, c *console) error {
 		return err
 	}
 	c.print("%s. Give each officer their own, and keep a second copy of each elsewhere.", moved)
+	if !w.isJustFounded && backup.OwnMachineFile(w.folder(w.operatorID())).Sealed != nil {
+		c.warn("this machine's file still has %s, so whoever keeps its passphrase can get them. An officer who must not trust that person replaces her key: statnet policy propose --help", keys)
+	}
 	return nil
 }
 

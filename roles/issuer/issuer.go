@@ -37,6 +37,8 @@ type Issuer struct {
 	public *wire.Server // no client certificate: Enrol
 	lis    [2]net.Listener
 	keeper *keeper
+
+	machines *machineFiles // nil in a ward
 }
 
 // OpenIssuer opens the issuer of an operator's node and takes ownership of both listeners. The
@@ -70,6 +72,10 @@ func (i *Issuer) open() error {
 	}
 	i.keeper = newKeeper(n, i.ledger)
 	i.nodes.RegisterDeposits(i.keeper)
+	if len(n.Cluster.SharedComputer) == 0 {
+		i.machines = &machineFiles{node: n}
+		i.nodes.RegisterMachines(i.machines)
+	}
 	return nil
 }
 
@@ -153,6 +159,9 @@ func (i *Issuer) status(ctx context.Context) (wire.NodeStatus, error) {
 	c, detail := i.node.Config, map[string]string{"issuer": "signs for " + strings.Join(i.Roles(), ", ")}
 	if wire.PeerFrom(ctx).Role == pki.RoleOperator {
 		i.backupReport().AddTo(detail)
+		if i.machines != nil {
+			i.machines.addReport(detail)
+		}
 		detail[health.BackupProgressKey] = strconv.FormatUint(i.keeper.progress(), 10)
 	}
 	return wire.NodeStatus{Path: c.Path(), Role: c.Role, Version: cli.Version(), Health: "ok", LedgerSize: i.ledgerSize(), Detail: detail}, nil

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"net"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
+	"statnet/roles/node/nodeconfig"
 )
 
 // Machine is the entries of a plan that have the same host, or one entry without a host.
@@ -52,6 +54,35 @@ func MachinesOf(w *config.Ward) ([]Machine, error) {
 		m.Officers = append(m.Officers, o.ID)
 	}
 	return g.checked()
+}
+
+// MachinesNow groups the members of a roster. Those that the founding of a ward's folder has put on one machine stay
+// together, and any other is a machine by itself.
+func MachinesNow(ward string, roster *config.Cluster) (machines []Machine) {
+	founded := machinesIn(ward)
+	for _, member := range roster.Members() {
+		m := Machine{Name: member.ID}
+		if at := slices.IndexFunc(founded, func(m Machine) bool { return m.has(member.ID) }); at >= 0 {
+			m = founded[at]
+			m.Nodes = nil
+		}
+		at := slices.IndexFunc(machines, func(other Machine) bool { return other.Name == m.Name })
+		if at < 0 {
+			at, machines = len(machines), append(machines, m)
+		}
+		machines[at].Nodes = append(machines[at].Nodes, member)
+	}
+	return machines
+}
+
+// machinesIn returns the machines of the founding that has made a folder of statnet up, and nil for any other folder.
+func machinesIn(dir string) []Machine {
+	w, err := config.ReadWard(filepath.Join(dir, nodeconfig.OriginalFile)) // what a new cluster's file must say does not apply
+	if dir == "" || err != nil || !w.IsFounding() {
+		return nil
+	}
+	machines, _ := MachinesOf(w)
+	return machines
 }
 
 // grouping collects machines in the order in which entries name them.

@@ -50,6 +50,13 @@ func ReplaceIssuers(ca *pki.CA, nodeDir string) error {
 	return writeIssuers(ca, dir)
 }
 
+// OfflineFiles lists the files of the root and the officers that the directory of a cluster still has, relative to it.
+func OfflineFiles(dir string) []string {
+	root, _ := fs.Glob(os.DirFS(dir), caDir+"/root.*") // the patterns are valid
+	officers, _ := fs.Glob(os.DirFS(dir), officersDir+"/*.key")
+	return append(root, officers...)
+}
+
 // RemoveOtherKeys leaves in the directory of a cluster that has never run only the folders of the given
 // nodes, the keys of the given officers and, if hasRoot is set, the certificate authority.
 func RemoveOtherKeys(dir string, hasNode func(id string) bool, officers []string, hasRoot bool) error {

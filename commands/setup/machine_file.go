@@ -1,0 +1,62 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+
+	"statnet/config"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/founding"
+	"statnet/roles/node/nodeconfig"
+)
+
+// protectMachine makes sure that another machine holds the keys of this one, and that its gateways deposit. If the machine's
+// file is missing or lacks a key, it seals a new one under the passphrase, which the caller has printed.
+func protectMachine(ctx context.Context, s *nodeconfig.Setup, passphrase backup.Secret, out io.Writer) error {
+	machine := founding.SealableAt(s.Node, s.Cluster)
+	if len(machine.Nodes) == 0 {
+		return nil
+	}
+	var begun []depositPlan
+	for _, n := range machine.Nodes {
+		if n.Role != config.RoleGateway || n.ID == s.Node.ID {
+			continue
+		}
+		plan := planDeposits(ctx, &nodeconfig.Setup{Node: n, Cluster: s.Cluster, Genesis: s.Genesis})
+		if err := plan.begin(); err != nil {
+			return err
+		}
+		begun = append(begun, plan)
+		fmt.Fprint(out, plan.note)
+	}
+	if machine.IsSealed() {
+		fmt.Fprintln(out, "The machine's file is current, and keeps its own passphrase.")
+	} else {
+		if err := machine.Seal(passphrase); err != nil {
+			for _, plan := range begun {
+				err = errors.Join(err, plan.undo())
+			}
+			return err
+		}
+		fmt.Fprintf(out, "This passphrase also opens the machine's file, and replaces any earlier one. %s\n", machine.Remedy())
+	}
+	if err := handOn(ctx, machine.Nodes[0], s); err != nil {
+		fmt.Fprintf(out, "note: no other machine has confirmed that it holds that file (%v). The node tries again while it runs\n", err)
+	}
+	return nil
+}
+
+func handOn(ctx context.Context, carrier *config.Node, s *nodeconfig.Setup) error {
+	n, err := node.OpenForIssuer(carrier, s.Cluster, s.Genesis, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return err
+	}
+	defer n.Close()
+	ctx, cancel := context.WithTimeout(ctx, wardWait)
+	defer cancel()
+	return n.ExchangeMachineFiles(ctx)
+}
