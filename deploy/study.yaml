@@ -11,7 +11,7 @@ name: study.example
 proofs: auto # the servers and verifiers create the keys for the proofs when they first run
 
 # Entries with the same host run on one machine, which then needs an operator.
-verifiers: # all three must run, and one lost disk ends the cluster
+verifiers: # all three must run
   - {id: v1, host: a.example}
   - {id: v2, host: b.example}
   - {id: v3, host: c.example}

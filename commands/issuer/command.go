@@ -45,8 +45,8 @@ func issuerCommand() *cobra.Command {
 		Use: "issuer --config FILE", Short: "Run an issuer: issue and renew node certificates", Args: cobra.NoArgs,
 		Long: `Runs the online certificate issuer on an operator's node until SIGTERM. It certifies
 new nodes that present a token (statnet token create), and renews the certificates
-of nodes in the roster. The root key is not needed and stays offline. In a ward it
-also keeps the backup of statnet up --backup-to current.
+of nodes in the roster. The root key is not needed and stays offline. It also keeps
+a ward's backup current, or else holds the other machines' encrypted backups.
 
 Anyone with the keys in issuer.dir can connect as any node of those roles, but
 cannot sign ledger records. Delete ROLE.key for each role that this issuer should
@@ -210,7 +210,8 @@ func enrollCommand() *cobra.Command {
 		Use: "enroll TOKEN", Short: "Enrol this machine in a founding or a running cluster, using a token", Args: cobra.ExactArgs(1),
 		Long: `Generates keys, authenticates the issuer against the root named in TOKEN, and fetches
 a certificate and the cluster's configuration. Nothing is sent before the issuer is
-authenticated, and secret keys never leave the machine.
+authenticated. Secret keys leave the machine only outside a ward, as a backup under
+the passphrase that the command prints. Write that down.
 
 With -f, the machine takes part in the founding for which statnet up -f has printed
 TOKEN. The command makes the keys of all the machine's entries, waits for the other

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"statnet/commands/setup"
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
@@ -27,7 +28,7 @@ import (
 
 // statnet runs a command line with something on standard input.
 func statnet(t *testing.T, in string, args ...string) (stdout, stderr string, err error) {
-	all := Commands()
+	all := append(Commands(), setup.Commands()...)
 	cmd := all[slices.IndexFunc(all, func(c *cobra.Command) bool { return c.Name() == args[0] })]
 	cmd.SetIn(strings.NewReader(in))
 	return wardtest.Type(t.Context(), cmd, args[1:]...)

@@ -132,3 +132,28 @@ func TestACopyOfTheLedgerDoesNotPreventAnInstall(t *testing.T) {
 		}
 	}
 }
+
+func TestRestoreStartsAnInstalledServiceExceptAGateways(t *testing.T) {
+	issuer := &config.Node{Role: config.RoleOperator, Issuer: config.Issuer{Listen: ":7301"}}
+	for _, c := range []struct {
+		node                  *config.Node
+		isService, hasSystemd bool
+		want                  string
+	}{
+		{&config.Node{Role: config.RoleVerifier}, true, true, "statnet-verifier"},
+		{&config.Node{Role: config.RoleServer}, true, true, "statnet-server"},
+		{issuer, true, true, "statnet-issuer"},
+		{&config.Node{Role: config.RoleGateway}, true, true, ""},
+		{&config.Node{Role: config.RoleOperator}, true, true, ""},
+		{&config.Node{Role: config.RoleVerifier}, false, true, ""},
+		{&config.Node{Role: config.RoleVerifier}, true, false, ""},
+	} {
+		started := ""
+		said := startRestored(c.node, target{isService: c.isService}, c.hasSystemd, func(service string) error {
+			started = service
+			return nil
+		})
+		must.Equal(t, started, c.want)
+		must.ContainsIf(t, said, " is running", c.want != "")
+	}
+}

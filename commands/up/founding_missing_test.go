@@ -21,8 +21,7 @@ func TestAFoundedMachineNamesItsMissingNodes(t *testing.T) {
 	must.OK(t, os.RemoveAll(w.folder("s1")))
 	missing := w.missingNodes()
 	must.Equal(t, commandsOf(missing), []string{"verifier v1", "server s1"})
-	must.Lacks(t, w.explainMissing(missing[0]).Next, "restore")
-	must.Contains(t, w.explainMissing(missing[1]).Next, "statnet restore FILE --config "+cli.QuotePath(w.file("s1")))
+	must.Contains(t, w.explainMissing(missing[0]).Next, "statnet up --restore FILE --dir "+cli.QuotePath(w.dir))
 
 	must.OK(t, os.RemoveAll(w.folder("op-a")))
 	must.OK(t, w.checkOperator())

@@ -11,6 +11,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/roles/gateway"
 	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -19,6 +20,15 @@ import (
 // foundAlone founds a cluster whose entries are all on this machine, and returns the file of its recording.
 func foundAlone(t *testing.T, proofs string) (o options, recording string) {
 	t.Helper()
+	o, recording = describeAlone(t, proofs)
+	must.Equal(t, o.founds(), true)
+	must.OK(t, found(t.Context(), o, &console{out: io.Discard, err: io.Discard}))
+	must.Equal(t, o.founds(), false)
+	return o, recording
+}
+
+// describeAlone writes the files of [foundAlone].
+func describeAlone(t *testing.T, proofs string) (o options, recording string) {
 	data := t.TempDir()
 	recording = testkit.Write(t, filepath.Join(data, "a.txt"), intervals(3))
 	o = options{dir: testkit.PrivateDir(t), answers: strings.NewReader("yes\n")}
@@ -30,9 +40,6 @@ servers: [{id: s1, address: %q}]
 operators: [{id: op-a, address: %q, enrol_address: %q}, {id: op-b, host: 127.0.0.1}]
 gateways: [{id: gw-a, host: 127.0.0.1, patches: [{id: f, patient: a, source: {kind: rr, file: a.txt}}]}]
 `, proofs, testkit.Address(t), testkit.Address(t), testkit.Address(t), testkit.Address(t), testkit.Address(t)))
-	must.Equal(t, o.founds(), true)
-	must.OK(t, found(t.Context(), o, &console{out: io.Discard, err: io.Discard}))
-	must.Equal(t, o.founds(), false)
 	return o, recording
 }
 
@@ -73,7 +80,7 @@ func TestOnlyAFirstStartWithProofsNeedsEveryFile(t *testing.T) {
 	must.Contains(t, err.Error(), "1 recording cannot be found")
 
 	must.OK(t, os.MkdirAll(filepath.Join(w.folder("gw-a"), "data"), 0o700))
-	testkit.Write(t, filepath.Join(w.folder("gw-a"), "data", gatewayStore), "")
+	testkit.Write(t, filepath.Join(w.folder("gw-a"), "data", gateway.StoreFile), "")
 	_, _, err = open(t, o)
 	must.OK(t, err)
 

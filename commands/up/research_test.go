@@ -11,6 +11,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node"
+	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -150,7 +151,7 @@ func TestUpRunsALateGatewayAndGuardsItsRecording(t *testing.T) {
 	must.OK(t, os.MkdirAll(w.folder("gw-2"), 0o700))
 	first, err := config.ReadNode(w.file("gw-1"))
 	must.OK(t, err)
-	for _, key := range keyFilesOf(first) {
+	for _, key := range backup.KeyFilesOf(first) {
 		if text, err := os.ReadFile(key); err == nil {
 			must.OK(t, os.WriteFile(filepath.Join(w.folder("gw-2"), filepath.Base(key)), text, 0o600))
 		}

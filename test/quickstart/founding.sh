@@ -47,6 +47,20 @@ agree() {
 	done
 }
 
+# lose_disk NAME HOLDER FILE deletes all that statnet has on a machine, and gives it a file of another one.
+lose_disk() {
+	inside "$1" sh -ec "systemctl stop 'statnet-*'; rm -rf /etc/systemd/system/*.wants/statnet-* /etc/statnet /var/lib/statnet /var/lib/statnet-ward"
+	inside "$2" cat "$3" > "$base/homes/$1/${3##*/}"
+}
+
+# restore_by_manual NAME ROW FILE runs the command with sudo of that row of the manual's table, and types the passphrase
+# that the machine printed at the founding.
+restore_by_manual() {
+	local command
+	command=$(grep "^|.*$2" "${manual%/*}/backup.md" | grep -o 'sudo statnet [^`]*' | sed "s/v3.age/$3/")
+	on "$1" "echo $(sed -n 's/^passphrase: //p' "$base/$1/founding") | $command"
+}
+
 # synthetic N prints the entry of a synthetic patch for patient N.
 synthetic() { echo "{id: patch-$1, patient: p-000$1, source: {kind: synth, seed: $1, history: 10m, live: true}}"; }
 
@@ -131,5 +145,11 @@ found_hospitals() {
 		await on "${name%/*}" "sudo statnet status"
 	done
 	probes_work "${hospitals[@]}"
+
+	step "a hospital loses its disk"
+	await inside a test -s /var/lib/statnet-ward/operator/data/machines/v3.age
+	lose_disk c a /var/lib/statnet-ward/operator/data/machines/v3.age
+	restore_by_manual c 'with several entries' v3.age | grep '^ready:'
+	await on c "sudo statnet status"
 	for name in "${hospitals[@]}"; do inside "$name" systemctl stop 'statnet-*'; done
 }

@@ -75,7 +75,7 @@ var layers = []struct {
 	{"wire", []string{"wire/pb", "crypto/pki", "config"}},
 
 	// A backup holds the ledger and its lists. The gateways' deposits are opaque to it.
-	{"roles/node/backup", []string{"config", "crypto/zk", "chain/...", "internal/disk"}},
+	{"roles/node/backup", []string{"config", "crypto/pki", "crypto/zk", "chain/...", "internal/disk"}},
 	{"internal/recording", []string{"ecg/file", "ecg/table", "ecg/wfdb", "internal/cli"}},
 	// init and up read a recording as its gateway will, and know for how long the ledger accepts it.
 	{"roles/node/filesource", []string{"config", "ecg/...", "chain/fsm", "chain/record", "internal/cli"}},
@@ -85,7 +85,7 @@ var layers = []struct {
 	{"roles/node/provision", []string{"config", "crypto/pki", "crypto/zk", "chain", "chain/record", "chain/fsm", "internal/disk", "roles/node/proofkeys", "roles/node/strap"}},
 	// A founding precedes every node and its ledger, so it opens neither.
 	{"roles/node/founding", []string{"config", "crypto/pki", "chain/fsm", "chain/record", "wire", "internal/cli", "internal/disk",
-		"roles/node/clock", "roles/node/filesource", "roles/node/nodeconfig", "roles/node/provision"}},
+		"roles/node/backup", "roles/node/clock", "roles/node/filesource", "roles/node/nodeconfig", "roles/node/provision"}},
 	// `up`, the demo and the tests run nodes as child processes.
 	{"roles/node/fleet", []string{"internal/cli", "internal/host", "roles/node/provision"}},
 	// A loan is read from the policy alone.
@@ -126,9 +126,9 @@ var layers = []struct {
 	{"commands/dashboard/ward", []string{"commands/dashboard/stick", "commands/dashboard/web", "commands/roster", "roles/node/...",
 		"roles/querier/report", "roles/querier/report/names", "chain/...", "crypto/pki", "stat", "config", "internal/cli"}},
 	{"commands/dashboard/stick", []string{"config", "crypto/pki"}},
-	// A restore rebuilds the verifiers' files. Otherwise up knows the roles only as processes. It needs stat
+	// A restore prepares the verifiers' and the gateways' files. Otherwise up knows the roles only as processes. It needs stat
 	// to ask the ledger which queries it may print.
-	{"commands/up", []string{"stat", "roles/verifier", "roles/node/...", "chain/...", "wire", "crypto/...", "internal/...", "config", "ecg/..."}},
+	{"commands/up", []string{"stat", "roles/gateway", "roles/verifier", "roles/node/...", "chain/...", "wire", "crypto/...", "internal/...", "config", "ecg/..."}},
 	{".", []string{"commands", "internal/cli"}},
 	{"deploy/notices", nil},
 	{"deploy/image", nil},

@@ -28,6 +28,8 @@ var hospitalHosts = strings.NewReplacer("a.example", "10.77.0.1", "b.example", "
 var (
 	tokenPattern       = regexp.MustCompile(`statnet1-[\w-]+`)
 	fingerprintPattern = regexp.MustCompile(`fingerprint +(\S+)`)
+	passphrasePattern  = regexp.MustCompile(`(?m)^passphrase: (\S+)$`)
+	remedyPattern      = regexp.MustCompile(`If this disk dies, get (\S+) from .*, and run: (.*)`)
 	queryPattern       = regexp.MustCompile(`statnet query .*`)
 )
 
@@ -38,6 +40,7 @@ type party struct {
 
 	keyboard io.Writer
 	screen   *testkit.Log
+	process  *os.Process
 	ended    chan struct{}
 	err      error // of the command, once it has ended
 }
@@ -65,6 +68,7 @@ func (p *party) start(line string) {
 	p.keyboard, p.screen, p.ended = keyboard, new(testkit.Log), ended
 	cmd.Stdout, cmd.Stderr = p.screen, p.screen
 	must.OK(p.t, cmd.Start())
+	p.process = cmd.Process
 	go func() {
 		p.err = cmd.Wait()
 		close(ended)
@@ -148,7 +152,8 @@ func outputsOfFounding(t *testing.T) (tokens, question string) {
 }
 
 // TestThreeHospitalsFoundAStudy founds deploy/study.yaml without proofs, and compares the output with
-// docs/cluster.md. The printed query must give the sums of `ecg hrv`, and no private key may be on two machines.
+// docs/cluster.md. The printed query must give the sums of `ecg hrv`, also after a hospital and then the coordinator
+// have lost their disks. No private key may be on two machines, and no passphrase on any.
 func TestThreeHospitalsFoundAStudy(t *testing.T) {
 	t.Parallel()
 	testkit.NeedProgram(t, "ip")
@@ -185,6 +190,8 @@ func TestThreeHospitalsFoundAStudy(t *testing.T) {
 	for _, p := range all[1:] {
 		p.succeeds()
 	}
+	a.shows("If this disk dies, …")
+	papers := map[*party]string{a: a.screen.String(), c: c.screen.String()}
 
 	for _, p := range []*party{b, c} {
 		p.shows("statnet up --dir study")
@@ -194,32 +201,67 @@ func TestThreeHospitalsFoundAStudy(t *testing.T) {
 		p.shows("ready:")
 	}
 	researcher.shows("statnet query --stat variance --min-cohort 12 --from … --to … --config res/node.yaml")
-	got := researcher.result(queryPattern.FindString(researcher.screen.String()))
-	got.Of(t, 3, 12)
-	must.Equal(t, got.Partial, nil)
-	must.Equal(t, want["n"] > 12*600, true)
-	for sum, name := range map[string]string{"count": "n", "sum": "sum", "sum_squares": "sumsq"} {
-		if got := got.Sum(t, sum); got != want[name] {
-			t.Errorf("%s = %d, want %d", sum, got, want[name])
+	checkSums := func() {
+		got := researcher.result(queryPattern.FindString(researcher.screen.String()))
+		got.Of(t, 3, 12)
+		must.Equal(t, got.Partial, nil)
+		must.Equal(t, want["n"] > 12*600, true)
+		for sum, name := range map[string]string{"count": "n", "sum": "sum", "sum_squares": "sumsq"} {
+			if got := got.Sum(t, sum); got != want[name] {
+				t.Errorf("%s = %d, want %d", sum, got, want[name])
+			}
+		}
+	}
+	checkSums()
+	for _, lost := range []struct {
+		party  *party
+		holder string
+	}{{c, filepath.Join(a.dir, "study/operator/data")}, {a, filepath.Join(b.dir, "study/cluster/v2/data")}} {
+		b.output("statnet status --config study/operator/node.yaml") // every machine is protected
+		lost.party.loseDiskAndRestore(papers[lost.party], lost.holder)
+		checkSums()
+	}
+	for _, p := range all {
+		for _, paper := range papers {
+			must.Equal(t, p.filesWith(passphrasePattern.FindStringSubmatch(paper)[1]), map[string]string{})
 		}
 	}
 	// A verifier has three keys, any other node two, and an officer one. The coordinator also has the root's and five issuers'.
 	checkPrivateKeys(t, map[*party]int{a: 16, b: 10, c: 10, researcher: 2})
 }
 
+// loseDiskAndRestore empties the machine's folder, with its recordings, and follows the paper of its founding. The
+// machine's file is in the data folder holder.
+func (p *party) loseDiskAndRestore(paper, holder string) {
+	must.OK(p.t, p.process.Signal(syscall.SIGINT))
+	testkit.Eventually(p.t, "up ends", p.hasEnded)
+	must.OK(p.t, errors.Join(os.RemoveAll(p.dir), os.Mkdir(p.dir, 0o700)))
+	remedy := remedyPattern.FindStringSubmatch(paper)
+	testkit.Write(p.t, filepath.Join(p.dir, filepath.Base(remedy[1])), string(testkit.Read(p.t, filepath.Join(holder, remedy[1]))))
+	p.start(remedy[2])
+	_, err := io.WriteString(p.keyboard, passphrasePattern.FindStringSubmatch(paper)[1]+"\n")
+	must.OK(p.t, err)
+	p.shows("ready:")
+}
+
 // result repeats a query while it is refused, as it is until the gateways have imported their files.
 func (p *party) result(query string) harness.Answer {
+	return harness.Parse(p.t, p.output(query+" --output json"))
+}
+
+// output repeats a command until it succeeds.
+func (p *party) output(line string) string {
 	var out []byte
 	harness.NewCluster(p.t, p.dir, harness.Binary).WaitFor(func() (err error) {
 		var errs bytes.Buffer
-		cmd := p.command(query + " --output json")
+		cmd := p.command(line)
 		cmd.Stderr = &errs
 		if out, err = cmd.Output(); err != nil {
-			return fmt.Errorf("%s: %w\n%s%s", query, err, out, &errs)
+			return fmt.Errorf("%s: %w\n%s%s", line, err, out, &errs)
 		}
 		return nil
 	})
-	return harness.Parse(p.t, string(out))
+	return string(out)
 }
 
 // checkPrivateKeys requires that each machine has the wanted number of private keys, and shares none.

@@ -59,7 +59,7 @@ func MachinesOf(w *config.Ward) ([]Machine, error) {
 // MachinesNow groups the members of a roster. Those that the founding of a ward's folder has put on one machine stay
 // together, and any other is a machine by itself.
 func MachinesNow(ward string, roster *config.Cluster) (machines []Machine) {
-	founded := machinesIn(ward)
+	founded := foundersIn(ward)
 	for _, member := range roster.Members() {
 		m := Machine{Name: member.ID}
 		if at := slices.IndexFunc(founded, func(m Machine) bool { return m.has(member.ID) }); at >= 0 {
@@ -75,8 +75,8 @@ func MachinesNow(ward string, roster *config.Cluster) (machines []Machine) {
 	return machines
 }
 
-// machinesIn returns the machines of the founding that has made a folder of statnet up, and nil for any other folder.
-func machinesIn(dir string) []Machine {
+// foundersIn returns the machines of the founding that has made a folder of statnet up, and nil for any other folder.
+func foundersIn(dir string) []Machine {
 	w, err := config.ReadWard(filepath.Join(dir, nodeconfig.OriginalFile)) // what a new cluster's file must say does not apply
 	if dir == "" || err != nil || !w.IsFounding() {
 		return nil
