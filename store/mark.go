@@ -1,7 +1,9 @@
 package store
 
 import (
+	"fmt"
 	"hash/crc32"
+	"io"
 	"slices"
 
 	bolt "go.etcd.io/bbolt"
@@ -45,6 +47,37 @@ func (m Mark) HasErasureSince(earlier Mark) bool {
 		}
 	}
 	return false
+}
+
+// IsAheadOf reports whether a dump at m has more than one at other: a later SAMPLE or, with the same
+// SAMPLEs, more closed epochs or erasures, and no erasure less.
+func (m Mark) IsAheadOf(other Mark) bool {
+	if m.Signed != other.Signed {
+		return m.Signed > other.Signed
+	}
+	for id, theirs := range other.Patients {
+		if theirs.Erased > m.Patients[id].Erased {
+			return false
+		}
+	}
+	for id, own := range m.Patients {
+		if theirs := other.Patients[id]; own.Closed > theirs.Closed || own.Erased > theirs.Erased {
+			return true
+		}
+	}
+	return false
+}
+
+// ReadMark returns the position of the dump with which r begins.
+func ReadMark(r io.Reader) (Mark, error) {
+	p, err := readPart(r)
+	if err == nil && p.Mark == nil {
+		err = ErrDump
+	}
+	if err != nil {
+		return Mark{}, fmt.Errorf("read the position of a dump: %w", err)
+	}
+	return *p.Mark, nil
 }
 
 // Mark returns the position that a dump would have now, after an earlier one.
