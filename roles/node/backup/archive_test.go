@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"statnet/test/must"
@@ -50,4 +51,28 @@ func TestRecordsMayExceedTheLimitOfAnArchive(t *testing.T) {
 	must.Equal(t, string(testkit.Read(t, dir, "node.yaml")), "id: dr-a")
 	_, err = unpack("receipt.tar")
 	must.Is(t, err, ErrDamaged)
+}
+
+func TestAStreamComesBackWholeAndIsNotUnpacked(t *testing.T) {
+	const name = RecordsPrefix + "dump"
+	key, content := NewKey(), bytes.Repeat([]byte("0123456"), pieceSize/3)
+	archive := testkit.Written(t, func(w io.Writer) error {
+		return WriteArchive(w, key, []File{{Name: name, Stream: func(w io.Writer) (err error) {
+			for part := range slices.Chunk(content, 1000) {
+				_, err = w.Write(part)
+			}
+			return err
+		}}})
+	})
+	var got bytes.Buffer
+	must.OK(t, CopyStream(&got, bytes.NewReader(archive), key, name))
+	must.Equal(t, bytes.Equal(got.Bytes(), content), true)
+	must.Is(t, CopyStream(io.Discard, bytes.NewReader(archive), key, RecordsPrefix+"other"), ErrNoStream)
+	must.Is(t, CopyStream(io.Discard, bytes.NewReader(archive[:len(archive)-1]), key, name), ErrDamaged)
+
+	dir := t.TempDir()
+	must.OK(t, ReadArchive(bytes.NewReader(archive), key, dir))
+	unpacked, err := os.ReadDir(dir)
+	must.OK(t, err)
+	must.Equal(t, len(unpacked), 0)
 }
