@@ -165,6 +165,6 @@ func (c *committer) checkStoreCurrent(epoch int64) error {
 		return errors.Join(err, fmt.Errorf("epoch %d: %w", epoch, errOldStore))
 	}
 	c.since.Store(max(c.since.Load(), restored.Until))
-	c.log.Warn("the deposits ended before this gateway's last commitment: what they hold of its present patients is in no answer", "last_epoch", epoch)
+	c.log.Warn("the restored store ends before this gateway's last commitment: the past of the patients who were committed since is in no answer", "last_epoch", epoch)
 	return nil
 }

@@ -11,6 +11,7 @@ func (g *Gateway) controlServer() *control.Server {
 	s := new(control.Server)
 	g.handleRecords(s)
 	g.handlePatches(s)
+	g.handleSnapshots(s)
 	return s
 }
 

@@ -39,7 +39,7 @@ func (g *Gateway) cutoffOf(ctx context.Context, patient string, recording fileso
 	var proofsFrom uint64
 	g.Ledger.View(func(s *fsm.State) { proofsFrom = s.ProofsFrom() })
 
-	var c intake.Cutoff
+	c := intake.Cutoff{IsLost: g.isChainLost(patient)}
 	raise := func(epoch int64, why string) {
 		if at := endOf(epoch - 1); at.After(c.At) {
 			c.At, c.Why = at, why

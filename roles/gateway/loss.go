@@ -2,9 +2,11 @@ package gateway
 
 import (
 	"context"
+	"slices"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/roles/gateway/intake"
 	"statnet/store"
 )
 
@@ -34,6 +36,51 @@ func (g *Gateway) decideLoss(ctx context.Context) error {
 		g.Config.Log.Warn("gateway.db replaces an earlier one: answers state the time that it lacks as lost", "until_epoch", loss.Until)
 	}
 	return g.Store.DecideLoss(loss)
+}
+
+// awaitLoss blocks until the store knows whether it replaces a lost one and, if so, which commitments
+// that has made. An import before then could be in no result without saying so.
+func (g *Gateway) awaitLoss(ctx context.Context) error {
+	if err := g.decideLoss(ctx); err != nil {
+		return err
+	}
+	loss, _, err := g.Store.Loss()
+	if err != nil || loss.Until == 0 || !g.ledgerSatisfies(commitsEnabled) {
+		return err
+	}
+	select {
+	case <-g.committer.started:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// lostImportState is the state of a patch for which [Gateway.isLostImport] holds.
+const lostImportState = "its commitments were lost with an earlier gateway.db, and no new import replaces them"
+
+// isChainLost reports whether a present patient's commitments are all in an earlier store.
+// Damaged rows are reported where they are used.
+func (g *Gateway) isChainLost(patient string) bool {
+	absent, _ := g.Store.Absent(patient)
+	if len(absent.Lost) == 0 {
+		return false
+	}
+	head := absent.Lost[len(absent.Lost)-1].To - 1
+	newest, _, err := g.Store.Newest(patient, endless)
+	if err != nil || newest.Epoch > head || head < absent.Erased {
+		return false
+	}
+	return slices.ContainsFunc(g.staysIn(head), func(s stay) bool { return s.id == patient && s.lasts() })
+}
+
+// isLostImport reports whether a patch is a file that is in no result for that reason. A live patch
+// begins a new chain instead.
+func (g *Gateway) isLostImport(p intake.PatchStatus) bool { return p.File && g.isChainLost(p.Patient) }
+
+// hasLostImports reports whether any patch is such a file.
+func (g *Gateway) hasLostImports() bool {
+	return slices.ContainsFunc(g.collector.Status().Patches, g.isLostImport)
 }
 
 // lastAccepted returns the epoch of the gateway's newest accepted SAMPLE, or 0. A ledger that awaits

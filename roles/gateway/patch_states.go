@@ -38,6 +38,9 @@ func (g *Gateway) patchStates() (out []health.PatchState) {
 			if p.Link != nil && p.Link.Up && !p.Link.Idle { // an idle patch's link may be up because of an event
 				s.Encrypted = &p.Link.Encrypted
 			}
+			if g.isLostImport(p) {
+				s.State = health.OmittedPrefix + lostImportState
+			}
 			s.MadeUp = p.Synthetic
 		}
 		if lent, ok := loans[id]; ok {

@@ -216,6 +216,9 @@ func adviseOnWearers(patches []config.Patch) string {
 		_, isLabel := strap.FromLabel(p.Patient)
 		return isLabel
 	})
+	if ReadsOnlyFiles(patches) {
+		return "Enter any file that was added since into node.yaml again.\n"
+	}
 	switch len(own) {
 	case len(patches):
 		return "If a patch " + correct

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrOtherKey means that a gateway's deposits are encrypted with a key that it does not have.
-var ErrOtherKey = errors.New("the ward has deposits of this gateway under another deposit key")
+var ErrOtherKey = errors.New("this gateway has deposits under another deposit key")
 
 // errOpened ends the reading of a deposit whose key is right.
 var errOpened = errors.New("the key opens the deposit")
@@ -43,5 +43,5 @@ func CheckDepositKey(ctx context.Context, from Depository, key *backup.Secret) e
 func ExplainOtherKey(n *config.Node, what, cause string) error {
 	return &cli.Error{Code: cli.Refused, What: what, Cause: cause, Err: ErrOtherKey,
 		Next: "sudo statnet restore with the newest file that statnet backup wrote on " + n.ID + ". If that file is lost for good, so are the recordings: " +
-			"on the ward's computer, move " + backup.FolderName + "/deposits/" + n.ID + ".* out of " + backup.FolderName + ", and repeat this"}
+			"on the machine that holds the deposits, move deposits/" + n.ID + ".* to another place, and repeat this"}
 }

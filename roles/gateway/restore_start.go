@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"statnet/chain/record"
 	"statnet/config"
@@ -16,9 +17,12 @@ import (
 	"statnet/store"
 )
 
-// AwaitsRestore reports whether a gateway has a deposit key and no store. It must then ask for its deposits first, because an
-// empty store would reset its chains.
+// AwaitsRestore reports whether a gateway has a deposit key and no store, or a snapshot for its store. It must then be
+// restored first, because an empty store would reset its chains.
 func AwaitsRestore(n *config.Node) bool {
+	if HasSnapshot(n) {
+		return AcceptsSnapshot(n)
+	}
 	return n.Role == config.RoleGateway && HasDepositKey(n) && LacksStore(n)
 }
 
@@ -48,18 +52,19 @@ func LacksStore(n *config.Node) bool {
 	return errors.Join(errPatients, errState) == nil && len(patients) == 0 && !hasDeposited
 }
 
-// restoreAtStart does what a gateway's restore has left undone, or fetches the deposits of a lost store. It never changes the
-// assignments.
+// restoreAtStart does what a gateway's restore has left undone, or restores a lost store. It changes the assignments
+// only as [adoptAssignments] does.
 func restoreAtStart(ctx context.Context, n *node.Node, setup *nodeconfig.Setup) error {
-	if !HasDepositKey(n.Config) {
-		return nil
-	}
 	if AwaitsRestore(n.Config) {
 		releaseLedger(n)
+	} else if err := os.RemoveAll(filepath.Join(n.Config.DataDir, snapshotFile)); err != nil { // no erasure would reach it
+		return err
+	} else if !HasDepositKey(n.Config) {
+		return nil
 	}
 	if AwaitsAssignments(n.Config) {
 		var deposited *Assignments
-		err := untilWardAnswers(ctx, n, func() (err error) {
+		err := untilAnswered(ctx, n, func() (err error) {
 			deposited, err = FetchAssignments(ctx, n)
 			return err
 		})
@@ -75,15 +80,16 @@ func restoreAtStart(ctx context.Context, n *node.Node, setup *nodeconfig.Setup) 
 	if !AwaitsRestore(n.Config) {
 		return nil
 	}
-	return untilWardAnswers(ctx, n, func() error {
+	return untilAnswered(ctx, n, func() error {
 		if !AwaitsRestore(n.Config) { // `statnet restore` has been faster
 			return nil
 		}
 		if err := fetchNewerAssignments(ctx, n); err != nil { // first, because no start looks at them once it has a store
 			return err
 		}
+		rereadPatches(n, setup)
 		r, err := Restore(ctx, n)
-		if err == nil && r.Deposits > 0 {
+		if err == nil && r.IsDone() {
 			logRestored(n, r)
 		}
 		return err
@@ -105,30 +111,44 @@ func fetchNewerAssignments(ctx context.Context, n *node.Node) error {
 		return err
 	}
 	isOutdated, err := keepAssignments(n.Config, *deposited)
-	if isOutdated {
+	if isOutdated && err == nil && adoptAssignments(n.Config, deposited) {
+		n.Log.Warn("node.yaml has got the newer assignments of the deposits", "patches", len(deposited.Patches))
+	} else if isOutdated {
 		n.Log.Error("node.yaml is an old copy: the deposits have newer assignments, so a patch may be recorded for its former wearer",
 			"next", "stop the gateway, run sudo statnet restore FILE, and start it")
 	}
 	return err
 }
 
-// rereadPatches takes over what `statnet restore` or `patch assign` has written while the gateway waited for the ward.
+// adoptAssignments writes the list of the deposits into an older node.yaml, such as that of a machine's
+// file, and reports whether it has. It does so only for a gateway that statnet up runs, and only if
+// no entry is a Bluetooth patch, whose wearer the operator must check first.
+func adoptAssignments(n *config.Node, deposited *Assignments) bool {
+	own, err := assignmentsIn(n)
+	if err != nil || own.At.After(deposited.At) || !nodeconfig.IsResearchGateway(n.Dir) || slices.ContainsFunc(deposited.Patches, config.Patch.Radio) {
+		return false
+	}
+	_, err = FinishAssignments(n, deposited, true)
+	return err == nil
+}
+
+// rereadPatches takes over what `statnet restore` or `patch assign` has written while the gateway waited.
 func rereadPatches(n *node.Node, setup *nodeconfig.Setup) {
 	if next, err := setup.Again(); err == nil { // the reload after the start reports a faulty file
 		n.Config.Patches = next.Node.Patches
 	}
 }
 
-// untilWardAnswers repeats fetch while the ward's computer does not answer.
-func untilWardAnswers(ctx context.Context, n *node.Node, fetch func() error) error {
+// untilAnswered repeats fetch while the holder of the deposits, or a quorum of verifiers, does not answer.
+func untilAnswered(ctx context.Context, n *node.Node, fetch func() error) error {
 	for said := ""; ; {
 		err := fetch()
 		if cli.CodeOf(err) != cli.Unavailable {
 			return err
 		}
-		if said != err.Error() {
-			said = err.Error()
-			n.Log.Error("nothing is recorded until the deposits are fetched", "err", err, "next", giveUpDeposits(n.Config))
+		if e, ok := errors.AsType[*cli.Error](err); ok && said != e.What {
+			said = e.What
+			n.Log.Error("nothing is recorded until the restore is finished; it is tried again", "err", err, "next", e.Next)
 		}
 		if !clock.Sleep(ctx, depositPoll) {
 			return ctx.Err()
@@ -141,5 +161,5 @@ func logRestored(n *node.Node, r Restored) {
 	for i, id := range r.Departed {
 		r.Departed[i] = member{id, record.PseudonymOf(n.Cluster.Name, id)}.logName()
 	}
-	n.Log.Warn("gateway.db is restored from the deposits", "notes", r.Notes())
+	n.Log.Warn("gateway.db is restored", "notes", r.Notes())
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -216,4 +217,35 @@ func TestAStartStoresNewerAssignmentsBeforeItFetchesTheStore(t *testing.T) {
 	must.Equal(t, restoreAtStart(ctx, n, setup) != nil, true)
 	must.Equal(t, HasOutdatedAssignments(n.Config), true)
 	must.Equal(t, testkit.Read(t, n.Config.File), before)
+}
+
+func TestAGatewayThatUpRunsTakesTheNewerFilesOfItsDeposits(t *testing.T) {
+	files := []config.Patch{{ID: "later", Patient: "p-0001", Source: config.Source{Kind: config.SourceRR, File: "/recordings/p1.txt"}}}
+	deposited := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+	for name, c := range map[string]struct {
+		isRunByUp bool
+		edited    time.Duration // node.yaml, after the deposit
+		patches   []config.Patch
+		isTaken   bool
+	}{
+		"an older node.yaml":        {true, -time.Hour, files, true},
+		"a later edit":              {true, time.Hour, files, false},
+		"a gateway of its own":      {false, -time.Hour, files, false},
+		"straps, which need a look": {true, -time.Hour, afterSwap, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n, setup := besideDeposit(t, func() *Assignments { return &Assignments{Patches: c.patches, Revision: 6, At: deposited} })
+			_, err := nodeconfig.EditPatches(n.Config.File, "", func([]config.Patch) ([]config.Patch, error) { return nil, nil })
+			must.OK(t, err)
+			must.OK(t, os.Chtimes(n.Config.File, deposited, deposited.Add(c.edited)))
+			if c.isRunByUp {
+				testkit.Write(t, filepath.Join(n.Config.Dir, "..", nodeconfig.ResearchMark), "")
+			}
+			rereadPatches(n, setup)
+			must.OK(t, fetchNewerAssignments(t.Context(), n))
+			rereadPatches(n, setup)
+			must.Equal(t, len(n.Config.Patches) > 0, c.isTaken)
+			must.Equal(t, HasOutdatedAssignments(n.Config), !c.isTaken)
+		})
+	}
 }

@@ -19,11 +19,17 @@ type Cutoff struct {
 
 	// NeedsNewDate is set if the recording is too old for a new gateway as well.
 	NeedsNewDate bool
+
+	// IsLost is set if an earlier store of the gateway has committed to a recording of the patient.
+	IsLost bool
 }
 
 // remedy says how a recording that lies before the cutoff can still enter a result.
 func (c Cutoff) remedy() string {
 	const newCluster = "create a new cluster with all recordings (statnet up -f FILE --dir NEW)"
+	if c.IsLost {
+		return "restore a backup file that has the recordings (statnet restore FILE), or " + newCluster
+	}
 	if c.NeedsNewDate {
 		return newCluster + ", in which this one has a recent start, or keeps its dates with --proofs=false"
 	}
