@@ -21,18 +21,20 @@ import (
 
 // gatewayRestore installs a gateway from its unpacked backup file, with the newest assignments:
 //
-//	does the file's key open the deposits? ─▶ install, or add the key to this card ─▶ assignments into node.yaml
+//	does the file's key open the deposits? ─▶ install, or add the key to this card ─▶ snapshot ─▶ assignments into node.yaml
 type gatewayRestore struct {
 	flags        *pflag.FlagSet
 	out          io.Writer
 	file, folder string // the backup file, and where it is unpacked
 	to           target
+	archive      *rereader // of file
+	passphrase   backup.Secret
 
 	brought     *nodeconfig.Setup // the gateway in folder
 	key         *backup.Secret    // its deposit key; nil if the file has none
 	assignments gateway.Assignments
 	isCardNewer bool  // an installed gateway has newer assignments than the file
-	unanswered  error // why the ward could not be asked for deposits
+	unanswered  error // why the holder could not be asked for deposits
 }
 
 // isGatewayIn reports whether a folder has the node.yaml of a gateway.
@@ -49,17 +51,23 @@ func (r *gatewayRestore) run(ctx context.Context) (*config.Node, error) {
 		return nil, err
 	}
 	var err error
-	if card, isUnfinished := r.unfinishedCard(); isUnfinished {
+	switch card, isUnfinished := r.unfinishedCard(); {
+	case isUnfinished:
 		err = r.resume(ctx, card)
-	} else {
+	case card != nil && gateway.ReadsOnlyFiles(r.brought.Node.Patches):
+		err = refuseStore(ctx, r.file, card.Node)
+	default:
 		err = r.install(ctx)
 	}
-	if err != nil || !isWardGateway(r.brought) {
-		return r.brought.Node, err
+	if err != nil {
+		return nil, err
 	}
 	card, err := r.load(r.to.dir)
 	if err != nil {
 		return nil, err
+	}
+	if err := r.stageRecordings(card.Node); err != nil || !isWardGateway(r.brought) {
+		return card.Node, err
 	}
 	if err := r.writeAssignments(ctx, card); err != nil {
 		return nil, err
@@ -92,13 +100,13 @@ func (r *gatewayRestore) readFolder() (err error) {
 	return err
 }
 
-// unfinishedCard returns the installed gateway, if that is the file's and lacks its recordings or its assignments.
+// unfinishedCard returns the installed gateway, if that is the file's, and whether it lacks its recordings or its assignments.
 func (r *gatewayRestore) unfinishedCard() (*nodeconfig.Setup, bool) {
 	card, err := r.load(r.to.dir)
 	if err != nil || !haveSameContent(card.Node.Keys.RecordKeyFile, r.brought.Node.Keys.RecordKeyFile) {
 		return nil, false
 	}
-	return card, gateway.LacksStore(card.Node) || gateway.AwaitsAssignments(card.Node) || gateway.HasOutdatedAssignments(card.Node)
+	return card, r.takesRecordings(card.Node) || gateway.LacksStore(card.Node) || gateway.AwaitsAssignments(card.Node) || gateway.HasOutdatedAssignments(card.Node)
 }
 
 func (r *gatewayRestore) install(ctx context.Context) error {
@@ -156,8 +164,11 @@ func (r *gatewayRestore) resume(ctx context.Context, card *nodeconfig.Setup) (er
 	return r.key.Save(keyFile)
 }
 
-// checkKey asks the ward once, and refuses the restore if that has deposits which key does not open. key may be nil.
+// checkKey asks the holder of the deposits once, and refuses the restore if that has deposits which key does not open. key may be nil.
 func (r *gatewayRestore) checkKey(ctx context.Context, asker *nodeconfig.Setup, key *backup.Secret) error {
+	if key == nil && r.to.isStudyWithoutBackup() {
+		return nil
+	}
 	err := askWard(ctx, asker, func(ctx context.Context, ward gateway.Depository) error {
 		return gateway.CheckDepositKey(ctx, ward, key)
 	})
@@ -169,7 +180,7 @@ func (r *gatewayRestore) checkKey(ctx context.Context, asker *nodeconfig.Setup, 
 	if key != nil {
 		cause = "the file has another deposit key than the deposits. Nothing is changed"
 	}
-	return gateway.ExplainOtherKey(asker.Node, "restore "+r.file+": the ward has deposits of "+asker.Node.ID+" that this file does not open", cause)
+	return gateway.ExplainOtherKey(asker.Node, "restore "+r.file+": "+asker.Node.ID+" has deposits that this file does not open", cause)
 }
 
 // writeAssignments puts the newest assignments into the card's node.yaml, and prints them.
@@ -199,7 +210,7 @@ func (r *gatewayRestore) writeAssignments(ctx context.Context, card *nodeconfig.
 	}
 	text := choice.Describe(source, n.Clock.Now())
 	if r.unanswered != nil {
-		text += fmt.Sprintf("note: the file has no deposit key, and the ward cannot be asked whether it has deposits of %s (%v). "+
+		text += fmt.Sprintf("note: the file has no deposit key, and the issuer cannot be asked whether it has deposits of %s (%v). "+
 			"If a newer file exists, restore that before the start\n", card.Node.ID, r.unanswered)
 	}
 	if _, err := gateway.ReadPatches(ctx, card.Node.DataDir); err == nil {

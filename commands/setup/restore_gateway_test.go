@@ -241,7 +241,7 @@ func TestAFileThatDoesNotOpenTheDepositsIsRefused(t *testing.T) {
 		w.set(&w.isAway, true)
 		if out, err := file.restore(t, to); file == keyless {
 			must.OK(t, err)
-			requireText(t, out, "the ward cannot be asked")
+			requireText(t, out, "the issuer cannot be asked")
 		}
 		w.set(&w.isAway, false)
 		right.requireRestores(t, to, "1b", "the last deposit")
