@@ -10,6 +10,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/roles/gateway"
 	"statnet/roles/node"
 	"statnet/roles/node/nodeconfig"
 )
@@ -32,9 +33,10 @@ the ledger has decided on the patient's last commitment and open queries about t
 patient are answered. It names every other gateway that has held the patient: run it
 there too.
 
-If the gateway makes deposits in a ward's backup, the command succeeds only once the
-running gateway has replaced them. It cannot replace the deposits that a gateway made
-before it was enrolled again or removed: it names them, and says how to delete them.`,
+If the gateway makes deposits, the command succeeds only once the running gateway has
+replaced them. It cannot change a backup file that holds recordings, or the deposits
+that a gateway made before it was enrolled again or removed: it names them, and says
+how to delete them.`,
 		Example: "  sudo statnet patient erase p-0001 --yes",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient erase p-0001"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
@@ -52,6 +54,9 @@ before it was enrolled again or removed: it names them, and says how to delete t
 			defer func() { err = errors.Join(err, g.close()) }()
 			e := eraser{node: s.Node, gateway: g, patient: args[0], wait: wait, progress: cmd.ErrOrStderr(), removeBond: removeBlueZBond}
 			e.former = formerDepositsOf(s.Cluster, g.FormerKeys)
+			if e.files, err = gateway.BackupFilesOf(s.Node, args[0]); err != nil {
+				return err
+			}
 			w := whereaboutsOf(args[0], s.Node.ID, g.PatientInfo)
 			if err := e.check(w); err != nil {
 				return err

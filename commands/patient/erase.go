@@ -21,16 +21,17 @@ const erasePoll = time.Second
 
 // Erased is the result of `patient erase`.
 type Erased struct {
-	Patient  string           `json:"patient"`
-	Gateway  string           `json:"gateway"`
-	Deleted  bool             `json:"deleted"`                     // false: this gateway had no records left
-	Replaced bool             `json:"deposits_replaced,omitempty"` // this gateway's present deposits have nothing of the patient
-	Former   []FormerDeposits `json:"former_deposits,omitempty"`   // which are not erased
-	Patches  []string         `json:"removed_patches"`
-	Bonds    []string         `json:"removed_bonds"`
-	Gateways []Holding        `json:"gateways"`
-	ToDo     []string         `json:"still_to_do"` // the other gateways that have held the patient
-	Warnings []string         `json:"warnings,omitempty"`
+	Patient  string               `json:"patient"`
+	Gateway  string               `json:"gateway"`
+	Deleted  bool                 `json:"deleted"`                     // false: this gateway had no records left
+	Replaced bool                 `json:"deposits_replaced,omitempty"` // this gateway's present deposits have nothing of the patient
+	Former   []FormerDeposits     `json:"former_deposits,omitempty"`   // which are not erased
+	Files    []gateway.BackupFile `json:"backup_files,omitempty"`      // likewise
+	Patches  []string             `json:"removed_patches"`
+	Bonds    []string             `json:"removed_bonds"`
+	Gateways []Holding            `json:"gateways"`
+	ToDo     []string             `json:"still_to_do"` // the other gateways that have held the patient
+	Warnings []string             `json:"warnings,omitempty"`
 
 	steps []string
 }
@@ -44,6 +45,7 @@ type eraser struct {
 	progress   io.Writer
 	removeBond bondRemover
 	former     []FormerDeposits
+	files      []gateway.BackupFile // that hold the patient
 }
 
 // check refuses an erasure that the policy does not allow, or that has nothing to act on.
@@ -61,11 +63,20 @@ func (e eraser) check(w whereabouts) error {
 	return nil
 }
 
-// warnOfFormer names the former deposits when the command ends without a result.
+// warnOfFormer names the former deposits and the backup files when the command ends without a result.
 func (e eraser) warnOfFormer() {
 	for _, d := range e.former {
 		fmt.Fprintln(e.progress, "warning: not erased: "+d.describe(e.patient))
 	}
+	for _, f := range e.files {
+		fmt.Fprintln(e.progress, "warning: not erased: "+describeFile(f, e.patient))
+	}
+}
+
+// describeFile says how a patient leaves a backup file.
+func describeFile(f gateway.BackupFile, patient string) string {
+	return fmt.Sprintf("the backup file %s of %s holds the recordings of %s. Make a new one with statnet backup, and delete that file and its copies",
+		cli.QuotePath(f.Path), f.At.Format(time.RFC3339), patient)
 }
 
 func (e eraser) patches() []config.Patch {
@@ -76,8 +87,11 @@ func (e eraser) patches() []config.Patch {
 func (e eraser) preview(w whereabouts) error {
 	e.warnOfFormer()
 	cause := "this gateway's records of " + e.patient + " exist nowhere else and cannot be recovered"
+	if e.gateway.Deposited || len(e.files) > 0 {
+		cause = "this gateway's records of " + e.patient + " would be deleted"
+	}
 	if e.gateway.Deposited {
-		cause = "this gateway's records of " + e.patient + " would be deleted here and in the ward's backup, and cannot be recovered"
+		cause += " here and in its deposits, and cannot be recovered"
 	}
 	for _, p := range e.patches() {
 		cause += "; " + p.ID + " would be removed from " + e.node.File
@@ -92,7 +106,7 @@ func (e eraser) preview(w whereabouts) error {
 // run deletes the bond, the entry in node.yaml and the records, in this order: after a crash the
 // entry still names a bond that is left, and no source can write to erased records.
 func (e eraser) run(ctx context.Context, w whereabouts) (Erased, error) {
-	out := Erased{Patient: e.patient, Gateway: e.node.ID, Former: e.former, Patches: []string{}, Gateways: w.holdings, ToDo: w.others(), steps: w.eraseSteps()}
+	out := Erased{Patient: e.patient, Gateway: e.node.ID, Former: e.former, Files: e.files, Patches: []string{}, Gateways: w.holdings, ToDo: w.others(), steps: w.eraseSteps()}
 	out.Bonds, out.Warnings = removeBonds(ctx, e.node, e.patient, e.removeBond)
 	for _, warning := range out.Warnings { // now, because the next step deletes the address that it names
 		fmt.Fprintln(e.progress, "warning: "+warning)
@@ -102,6 +116,11 @@ func (e eraser) run(ctx context.Context, w whereabouts) (Erased, error) {
 	}
 	if err := e.removePatches(ctx); err != nil {
 		return out, err
+	}
+	if len(e.files) > 0 {
+		if err := gateway.NoteErasure(e.node, e.patient, time.Now()); err != nil {
+			return out, err
+		}
 	}
 	erasure, err := e.eraseRecords(ctx)
 	if out.Deleted = erasure.Found; err != nil {
@@ -115,7 +134,7 @@ func (e eraser) run(ctx context.Context, w whereabouts) (Erased, error) {
 	return out, err
 }
 
-// replaceDeposits waits until the ward's backup has nothing of the patient either. It waits for as long as the upload lasts,
+// replaceDeposits waits until the deposits have nothing of the patient either. It waits for as long as the upload lasts,
 // and up to e.wait while that fails.
 func (e eraser) replaceDeposits(ctx context.Context) (gateway.Replacement, error) {
 	for isFirst, failing := true, time.Duration(0); ; isFirst = false {
@@ -123,8 +142,8 @@ func (e eraser) replaceDeposits(ctx context.Context) (gateway.Replacement, error
 		if err != nil || r.IsDone || r.IsOff {
 			return r, err
 		}
-		unavailable := &cli.Error{Code: cli.Unavailable, What: "erase " + e.patient + ": the records are deleted here, but are still in the ward's backup",
-			Cause: r.Fault, Next: "sudo statnet status on the ward's computer, then the same command again; the gateway keeps trying meanwhile"}
+		unavailable := &cli.Error{Code: cli.Unavailable, What: "erase " + e.patient + ": the records are deleted here, but are still in the gateway's deposits",
+			Cause: r.Fault, Next: "sudo statnet status on an operator's machine, then the same command again; the gateway keeps trying meanwhile"}
 		if !e.gateway.running {
 			unavailable.Cause, unavailable.Next = "only a running gateway replaces its deposits", nodeconfig.ServiceOf(e.node).Start()+", then the same command again"
 			return r, unavailable
@@ -135,7 +154,7 @@ func (e eraser) replaceDeposits(ctx context.Context) (gateway.Replacement, error
 			}
 		}
 		if isFirst {
-			fmt.Fprintln(e.progress, "the records are deleted here; replacing the deposits in the ward's backup")
+			fmt.Fprintln(e.progress, "the records are deleted here; replacing the gateway's deposits")
 		}
 		if !clock.Sleep(ctx, erasePoll) {
 			return r, errors.Join(ctx.Err(), unavailable)
@@ -194,10 +213,13 @@ func (r Erased) lines() []string {
 		lines[0] = "nothing to delete: this gateway has no records of " + r.Patient
 	}
 	if r.Replaced {
-		lines = append(lines, "replaced: this gateway's deposits in the ward's backup; a NAS's own snapshots may keep the replaced ones")
+		lines = append(lines, "replaced: this gateway's deposits; snapshots of the disk that holds them may keep the replaced ones")
 	}
 	for _, d := range r.Former {
 		lines = append(lines, "not erased: "+d.describe(r.Patient))
+	}
+	for _, f := range r.Files {
+		lines = append(lines, "not erased: "+describeFile(f, r.Patient))
 	}
 	for _, id := range r.Patches {
 		lines = append(lines, "removed from node.yaml: "+id)

@@ -1,6 +1,7 @@
 package patient
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"statnet/roles/gateway"
 	"statnet/roles/node/backup"
 	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 func TestEraseNamesTheFormerDeposits(t *testing.T) {
@@ -39,4 +41,19 @@ func TestEraseNamesTheFormerDeposits(t *testing.T) {
 	erased, err := e.run(t.Context(), whereabouts{})
 	must.OK(t, err)
 	requireNamed("the result", strings.Join(erased.lines(), "\n"))
+}
+
+func TestEraseNamesTheBackupFilesThatHoldThePatient(t *testing.T) {
+	w := running(t)
+	recorded(t, w, "p-0009")
+	n, err := config.ReadNode(filepath.Join(w.Dir, "gw-1", "node.yaml"))
+	must.OK(t, err)
+	taken := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+	must.OK(t, gateway.NoteBackupFile(n, "hers.age", gateway.BackupFile{At: taken, Patients: []string{"p-0001", "p-0009"}}))
+	must.OK(t, gateway.NoteBackupFile(n, "earlier.age", gateway.BackupFile{At: taken, Patients: []string{"p-0001"}}))
+	out, err := run(t, w, "erase", "p-0009", "--yes")
+	must.OK(t, err)
+	must.Contains(t, out, "not erased: the backup file ", "hers.age", "of 2026-03-01T12:00:00Z holds the recordings of p-0009")
+	must.Lacks(t, out, "earlier.age")
+	must.Contains(t, string(testkit.Read(t, n.Dir, "backup-files.json")), `"erased":{"p-0009":`)
 }
