@@ -40,10 +40,31 @@ func TestUpSaysHowFarTheGatewaysAre(t *testing.T) {
 					return &health.Cluster{Nodes: []health.Node{n}}
 				}
 				var said strings.Builder
-				must.Equal(t, followBacklog(t.Context(), poll, tt.areStarting, &console{out: &said, err: &said}), tt.caughtUp)
+				caughtUp, lost := followBacklog(t.Context(), poll, tt.areStarting, &console{out: &said, err: &said})
+				must.Equal(t, caughtUp, tt.caughtUp)
+				must.Equal(t, len(lost), 0)
 				must.Equal(t, said.String(), tt.said)
 				must.Equal(t, len(left), 0)
 			})
 		})
 	}
+}
+
+func TestUpWarnsOnceOfLostImportsAndDoesNotWaitForThem(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		others := []string{"not attached to s1", "ok"}
+		poll := func() *health.Cluster {
+			other := others[0]
+			others = others[1:]
+			return &health.Cluster{Nodes: []health.Node{
+				{Path: "gateway/gw-1", Role: config.RoleGateway, Health: other},
+				{Path: "gateway/gw-2", Role: config.RoleGateway, Health: health.LostImports}}}
+		}
+		var said strings.Builder
+		isDone, lost := followBacklog(t.Context(), poll, true, &console{out: &said, err: &said})
+		must.Equal(t, isDone, true)
+		must.Equal(t, lost, []string{"gw-2"})
+		must.Equal(t, strings.Count(said.String(), "gateway/gw-2 has lost gateway.db"), 1)
+		must.Contains(t, said.String(), "statnet restore FILE")
+	})
 }

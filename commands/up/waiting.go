@@ -50,6 +50,8 @@ type startingNodes struct {
 
 	mu    sync.Mutex
 	nodes []localNode // guarded by mu
+
+	hasDetached bool // the last description had a gateway that its server lacks; guarded by mu
 }
 
 // add returns the function that removes the node again. It may be called repeatedly.
@@ -71,13 +73,13 @@ func (s *startingNodes) add(n localNode) (started func()) {
 const longStart = time.Minute
 
 // explainDelay prints the nodes' warnings after longStart, and whenever the wait has doubled, until stop
-// is called. It is silent while only gateways are awaited, which may prove their history for hours.
+// is called. It is silent while only attached gateways are awaited, which may prove their history for hours.
 func (s *startingNodes) explainDelay(ctx context.Context, warnings func() string, c *console) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var explaining sync.WaitGroup
 	explaining.Go(func() {
-		for began := time.Now(); clock.Sleep(ctx, max(longStart, time.Since(began))) && !s.areGateways(); {
-			if quoted := warnings(); quoted != "" {
+		for began := time.Now(); clock.Sleep(ctx, max(longStart, time.Since(began))); {
+			if quoted := warnings(); quoted != "" && !s.areBusyGateways() {
 				c.warn("the nodes have not started yet%s", quoted)
 			}
 		}
@@ -88,10 +90,10 @@ func (s *startingNodes) explainDelay(ctx context.Context, warnings func() string
 	}
 }
 
-func (s *startingNodes) areGateways() bool {
+func (s *startingNodes) areBusyGateways() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return !slices.ContainsFunc(s.nodes, func(n localNode) bool { return n.command != config.RoleGateway })
+	return !s.hasDetached && !slices.ContainsFunc(s.nodes, func(n localNode) bool { return n.command != config.RoleGateway })
 }
 
 // describe names the nodes, and says how far each gateway is with its history. It returns "" without any.
@@ -99,8 +101,10 @@ func (s *startingNodes) describe(now *health.Cluster) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var ids, backlogs []string
+	s.hasDetached = false
 	for _, n := range s.nodes {
 		i := slices.IndexFunc(now.Nodes, func(reported health.Node) bool { return reported.Path == n.path })
+		s.hasDetached = s.hasDetached || i >= 0 && now.Nodes[i].IsOffline() // as while it waits for its restore
 		if i >= 0 && now.Nodes[i].Backlog() != "" {
 			backlogs = append(backlogs, n.id+", which is "+now.Nodes[i].Backlog())
 		} else {

@@ -93,3 +93,18 @@ func TestUpNamesAFullDisk(t *testing.T) {
 	must.Equal(t, warnOfHold(&health.Cluster{Nodes: []health.Node{full}}, &console{err: &said}), true)
 	must.Contains(t, said.String(), "verifier/v2 stores no keys or answers: "+chain.DiskNearlyFull+"\n  free disk space")
 }
+
+func TestAGatewayThatWaitsForItsRestoreIsExplained(t *testing.T) {
+	for state, want := range map[string]int{"not attached to s2": 3, "importing its history, 37 % done": 0} {
+		synctest.Test(t, func(t *testing.T) {
+			var said strings.Builder
+			var starting startingNodes
+			defer starting.add(localNode{command: config.RoleGateway, path: "gateway/gw-b"})()
+			starting.describe(&health.Cluster{Nodes: []health.Node{{Path: "gateway/gw-b", Health: state}}})
+			stop := starting.explainDelay(t.Context(), func() string { return "; gw-b: too few verifiers answer" }, &console{err: &said})
+			time.Sleep(5 * longStart)
+			stop()
+			must.Equal(t, strings.Count(said.String(), "too few verifiers answer"), want)
+		})
+	}
+}
