@@ -16,7 +16,7 @@ func TestDryRunSaysWhetherAllIntervalsCome(t *testing.T) {
 		ask := lastHour(q)
 		ask.Spec.Statistic = stat.Variance
 		var out strings.Builder
-		must.OK(t, dryRun(t.Context(), &out, q, ask, false, cli.JSON))
+		must.OK(t, dryRun(t.Context(), &out, q, noFaults, ask, false, cli.JSON))
 		must.ContainsIf(t, out.String(), "also those of all intervals", isGranted)
 		must.ContainsIf(t, out.String(), "no figures of all intervals: the policy rule", !isGranted)
 	}

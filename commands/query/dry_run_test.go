@@ -14,6 +14,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/roles/node/health"
 	"statnet/roles/querier"
 	"statnet/roles/querier/outcome"
 	"statnet/stat"
@@ -71,7 +72,7 @@ func TestDryRunGivesTheVerdict(t *testing.T) {
 			tt.change(setup{w, &ask})
 
 			var table, text strings.Builder
-			err := dryRun(t.Context(), &table, q, ask, false, cli.Table)
+			err := dryRun(t.Context(), &table, q, noFaults, ask, false, cli.Table)
 			if len(w.Taken) != 0 {
 				t.Errorf("%d queries were registered", len(w.Taken))
 			}
@@ -87,7 +88,7 @@ func TestDryRunGivesTheVerdict(t *testing.T) {
 				t.Errorf("got %v and\n%s\nwant it to begin with %q", err, &table, tt.first)
 			}
 			var plan Plan
-			must.Equal(t, cli.CodeOf(dryRun(t.Context(), &text, q, ask, false, cli.JSON)), tt.code)
+			must.Equal(t, cli.CodeOf(dryRun(t.Context(), &text, q, noFaults, ask, false, cli.JSON)), tt.code)
 			if err := json.Unmarshal([]byte(text.String()), &plan); err != nil || plan.Verdict != tt.verdict {
 				t.Errorf("verdict %q, %v; want %q", plan.Verdict, err, tt.verdict)
 			}
@@ -103,7 +104,7 @@ func TestOfflineDryRun(t *testing.T) {
 	_, q := newQuerier(t, fsmtest.Keyed(t, fsmtest.Options{}))
 	const want = "no verifier answers"
 	var table strings.Builder
-	if err := dryRun(t.Context(), &table, q, lastHour(q), true, cli.Table); err != nil || !strings.Contains(table.String(), want) {
+	if err := dryRun(t.Context(), &table, q, noFaults, lastHour(q), true, cli.Table); err != nil || !strings.Contains(table.String(), want) {
 		t.Errorf("got %v and\n%s\nwant %q", err, &table, want)
 	}
 }
@@ -121,7 +122,7 @@ func TestDryRunWhileAGatewayCatchesUp(t *testing.T) {
 	ask.To = unixTime((l.LastEpoch() + 1) * record.WindowGrain)
 	ask.From = ask.To.Add(-time.Hour)
 	var table strings.Builder
-	queriertest.CheckError(t, dryRun(t.Context(), &table, q, ask, false, cli.Table), cli.Partial, "gw-1 has committed 10 min of the 1 h asked for, and is catching up")
+	queriertest.CheckError(t, dryRun(t.Context(), &table, q, noFaults, ask, false, cli.Table), cli.Partial, "gw-1 has committed 10 min of the 1 h asked for, and is catching up")
 	if want := "Partial result: lacks 35 min for 2 of 6 patients."; !strings.HasPrefix(table.String(), want) {
 		t.Errorf("got\n%s\nwant it to begin with %q", &table, want)
 	}
@@ -149,7 +150,7 @@ func TestWhatACourseWouldTell(t *testing.T) {
 	course := lastHour(q)
 	course.Spec.Statistic = stat.Course
 	var out bytes.Buffer
-	must.OK(t, dryRun(t.Context(), &out, q, course, false, cli.Table))
+	must.OK(t, dryRun(t.Context(), &out, q, noFaults, course, false, cli.Table))
 	must.Lacks(t, out.String(), "nothing that they could decrypt") // all nodes are on one host
 	for _, want := range []string{"p-0001 p-0003 p-0004 p-0005\n", "p-0006, whom another rule names", "for each patient, sealed to you"} {
 		if !strings.Contains(out.String(), want) {
@@ -215,11 +216,29 @@ func TestADryRunNeverCallsOneComputerSafe(t *testing.T) {
 			tt.change(&c)
 			q.Cluster = &c
 			var out strings.Builder
-			must.OK(t, dryRun(t.Context(), &out, q, lastHour(q), true, cli.JSON))
+			must.OK(t, dryRun(t.Context(), &out, q, noFaults, lastHour(q), true, cli.JSON))
 			must.ContainsIf(t, out.String(), "no single server can decrypt", tt.isSafe)
 			must.ContainsIf(t, out.String(), "no value", tt.isSafe)
 			must.ContainsIf(t, out.String(), `"warnings"`, tt.warning != "")
 			must.Contains(t, out.String(), tt.warning)
 		})
+	}
+}
+
+func noFaults() *health.Cluster { return &health.Cluster{} }
+
+func TestADryRunNamesAnAskedGatewayThatHasLostItsImports(t *testing.T) {
+	for id, isAsked := range map[string]bool{"gw-1": true, "gw-9": false} {
+		l := fsmtest.Keyed(t, fsmtest.Options{})
+		queriertest.AllowNaming(l)
+		_, q := newQuerier(t, l)
+		poll := func() *health.Cluster {
+			return &health.Cluster{Nodes: []health.Node{{Path: "gateway/" + id, Health: health.LostImports}}}
+		}
+		var table strings.Builder
+		must.OK(t, dryRun(t.Context(), &table, q, poll, lastHour(q), false, cli.Table))
+		must.ContainsIf(t, table.String(), "answered in full", !isAsked)
+		must.ContainsIf(t, table.String(), "Cannot know the verdict: gw-1 has lost recordings", isAsked)
+		must.ContainsIf(t, table.String(), "statnet restore FILE", isAsked)
 	}
 }
