@@ -20,6 +20,9 @@ func placeOf(folder, named string, usual target) (target, error) {
 	if err != nil {
 		return usual, nil // install reports a faulty file
 	}
+	if cluster := studyOf(n, named); cluster != "" {
+		return foundedTarget(cluster, n)
+	}
 	isOurs := func(cluster string) bool {
 		return haveSameContent(filepath.Join(cluster, filepath.Base(n.Genesis)), n.Genesis)
 	}

@@ -155,6 +155,9 @@ func (c *Cluster) KeyWaits(s *fsm.State) (waits []Wait) {
 
 // AskForBackup returns the state of the ward's backup for any of its operators, or nil if the cluster has no backup.
 func (c *Cluster) AskForBackup(ctx context.Context, n *node.Node) *Backup {
+	if nodeconfig.IsOnCoordinator(n.Config.Dir) { // its issuer keeps only deposits
+		return nil
+	}
 	if _, b := c.AskIssuer(ctx, n); b != nil && b.Health != noBackup {
 		return b
 	}

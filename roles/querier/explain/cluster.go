@@ -156,6 +156,10 @@ func notFetched(k failure.NotFetched, cause error) wording {
 	if k.Expired {
 		w.terminal.Cause += "; verifiers delete this after 90 days, or as their keep_blobs says, and the query dates from " + k.Asked.Format(time.DateOnly)
 		w.page = Text{What: "The verifiers no longer keep this result", Next: "repeat the query"}
+	} else {
+		const ifRestored = "; if the ward has been restored since, repeat the query instead"
+		w.terminal.Cause += "; either verifiers are away, or the ward has been restored from its backup, which has no answers"
+		w.terminal.Next, w.page.Next = w.terminal.Next+ifRestored, w.page.Next+ifRestored
 	}
 	if k.Receipt != "" {
 		w.terminal.Next = storedResult(k.Receipt)
