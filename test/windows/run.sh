@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs the Windows build of a doctor's commands under wine: it joins a cluster of Linux processes by
-# token, runs a query and checks the receipt. Everything runs in a network namespace that has only
-# 127.0.0.1; testdata supplies the parts that wine lacks.
+# token, runs a query and checks the receipt. It also takes part in a founding. Everything runs in a
+# network namespace that has only loopback; testdata supplies the parts that wine lacks.
 set -euo pipefail
 trap "exit 130" INT TERM # which process 1 would ignore
 cd "$(dirname "$0")/../.."
@@ -88,12 +88,37 @@ sed 's/^passphrase: //; s/$/\r/' "$base/passphrase" | doctor 'querier/dr-b is in
 doctor 'verified' query --stat mean --window 24h
 await prints 'p-0001' status --patches # gateways report once a minute
 
-if find "$WINEPREFIX/drive_c" -name 'statnet-*' -o -name '.statnet-*' -o -name '.tmp-*' | grep .; then fail "temporary files are left"; fi
-
 step "her dashboard"
 wine "$windows" dashboard --browser=false 2>&1 | cat > "$base/dashboard.log" &
 await grep -Eo 'http://127.0.0.1:[^ ]+' "$base/dashboard.log"
 address=$(head -n 1 "$base/said")
 curl --noproxy '*' -fsSL -c cookies "$address" > /dev/null
 curl --noproxy '*' -fsS -b cookies "$(cut -d / -f 1-3 <<< "$address")/answers" | grep -i 'mean\|average' > /dev/null
+
+step "a researcher takes part in a founding"
+cat > study.yaml <<- YAML
+	version: 1
+	name: study.example
+	proofs: manual
+	verifiers: [{id: v1, host: 127.0.0.2}]
+	servers: [{id: s1, host: 127.0.0.2}]
+	operators: [{id: op-a, host: 127.0.0.2}]
+	queriers: [{id: res}]
+	gateways: [{id: gw-a, host: 127.0.0.2, patients: [a1]}]
+YAML
+echo yes | "$linux" up -f study.yaml --dir "$base/study" > "$base/founding.log" 2>&1 &
+await grep -o 'statnet1-[^ ]*' "$base/founding.log"
+echo yes | doctor 'res has joined' enroll "$(cat "$base/said")" -f study.yaml --dir res
+sed -n 's/^passphrase: //p' "$base/printed" > "$base/passphrase"
+await prints 'verifier/v1 +ok' status --config res/node.yaml
+
+step "her machine's file reaches the coordinator, and restores her"
+held=$base/study/cluster/op-a/data/machines/res.age
+has_file() { prints . status --config res/node.yaml; cp "$held" .; } # she hands it over beside a command
+await has_file
+rm -r res "$WINEPREFIX"/drive_c/users/*/AppData/Roaming/statnet
+doctor 'querier/res is in' restore res.age < "$base/passphrase"
+await prints 'cluster +study.example' status
+
+if find "$WINEPREFIX/drive_c" -name 'statnet-*' -o -name '.statnet-*' -o -name '.tmp-*' | grep .; then fail "temporary files are left"; fi
 step "all as on Linux"
