@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"time"
 
 	"statnet/config"
@@ -17,16 +18,26 @@ type DialFunc = func(ctx context.Context, address string) (net.Conn, error)
 // nameServerPatience is how long a name server may take before the next one is asked as well.
 const nameServerPatience = 500 * time.Millisecond
 
+// impatientResolver skips the name servers that do not reply at once.
+var impatientResolver = &net.Resolver{PreferGo: true, Dial: dialNameServer}
+
+// HasHostName reports whether the host of a host:port is a name, and no IP address.
+func HasHostName(address string) bool {
+	host := config.HostOf(address)
+	_, err := netip.ParseAddr(host)
+	return host != "" && err != nil
+}
+
 // DialTCP connects to a host:port. The system's resolver waits 5 s for a name server that is off, which is longer than
 // many calls may take. If a name is slow, a second attempt therefore skips the name servers that do not reply at once.
 // The first attempt goes on, because a slow name server may be the only one.
 func DialTCP(ctx context.Context, address string) (net.Conn, error) {
 	patient := func(ctx context.Context) (net.Conn, error) { return new(net.Dialer).DialContext(ctx, "tcp", address) }
-	if net.ParseIP(config.HostOf(address)) != nil {
+	if !HasHostName(address) {
 		return patient(ctx)
 	}
 	impatient := func(ctx context.Context) (net.Conn, error) {
-		return (&net.Dialer{Resolver: &net.Resolver{PreferGo: true, Dial: dialNameServer}}).DialContext(ctx, "tcp", address)
+		return (&net.Dialer{Resolver: impatientResolver}).DialContext(ctx, "tcp", address)
 	}
 	conn, err := hedge(ctx, nameServerPatience, patient, impatient)
 	return conn, explainLookup(err)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"net/url"
 	"sync"
 	"time"
 
@@ -90,6 +91,13 @@ func (d *Dialer) SetAddress(path, address string) {
 	}
 }
 
+// Address returns the address at which the Dialer calls a node, or "" if it has none.
+func (d *Dialer) Address(path string) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.addresses[path]
+}
+
 // Close closes every connection. Calls in progress fail as unavailable.
 func (d *Dialer) Close() error {
 	d.mu.Lock()
@@ -125,6 +133,13 @@ func (d *Dialer) conn(path string) (*grpc.ClientConn, error) {
 	return conn, nil
 }
 
+// targetOf returns the gRPC target of a host:port. It is a URL, so the zone of an IPv6 address must be
+// escaped. With the passthrough scheme the dialler resolves names, so no DNS record can supply a
+// service configuration.
+func targetOf(address string) string {
+	return (&url.URL{Scheme: "passthrough", Path: "/" + address}).String()
+}
+
 // newClientConn makes a lazy connection to the node at path.
 func newClientConn(cfg DialerConfig, path, address string, dial DialFunc) (*grpc.ClientConn, error) {
 	want, err := pki.ParsePath(cfg.Credentials.Identity.Cluster, path)
@@ -135,9 +150,7 @@ func newClientConn(cfg DialerConfig, path, address string, dial DialFunc) (*grpc
 	config.DynamicRecordSizingDisabled = true // small first records cost system calls, and nobody uses half an answer
 	creds := credentials.NewTLS(config)
 	ping := cfg.ping.withDefaults()
-	// With the passthrough scheme the dialler resolves names, so no DNS record
-	// can supply a service configuration.
-	conn, err := grpc.NewClient("passthrough:///"+address,
+	conn, err := grpc.NewClient(targetOf(address),
 		grpc.WithTransportCredentials(loggedCredentials{creds, cfg.Log.With("peer", path)}),
 		grpc.WithContextDialer(dial),
 		grpc.WithUserAgent(fmt.Sprintf("%s%d %s", protocolAgent, cfg.LedgerProtocol, witnessAgent)),
