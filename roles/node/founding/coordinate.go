@@ -39,7 +39,7 @@ func (f *Founder) Coordinate(ctx context.Context) error {
 	if m, ok := f.pendingGuest(); ok {
 		return cli.Usagef("repeat statnet enroll TOKEN -f "+cli.QuotePath(f.Plan.File)+", and type yes", "%s: holds the keys of %s, which has not finished enrolling", f.Dir, m)
 	}
-	if err := f.prepare(); err != nil {
+	if err := f.prepare(ctx); err != nil {
 		return err
 	}
 	c, err := f.openCoordinator()

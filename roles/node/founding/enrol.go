@@ -31,7 +31,7 @@ func (f *Founder) Enrol(ctx context.Context, t *pki.Token) error {
 	case exists(filepath.Join(f.Dir, nodeconfig.ClusterDir)):
 		return occupiedError(f.Dir)
 	}
-	if err := f.prepare(); err != nil {
+	if err := f.prepare(ctx); err != nil {
 		return err
 	}
 	responses, err := f.awaitResponses(ctx, t)

@@ -172,7 +172,7 @@ func idleCoordinator(t *testing.T, file string) (*coordinator, []*invitation) {
 	p := newParty(t, file)
 	plan, output := p.plan(t), &command{}
 	f := &Founder{Plan: plan, Machine: plan.Machines[0], Dir: p.dir(), Out: output, Err: output, Now: func() time.Time { return noon }}
-	must.OK(t, f.prepare())
+	must.OK(t, f.prepare(t.Context()))
 	c, err := f.openCoordinator()
 	must.OK(t, err)
 	invited, err := c.invitations.update(plan, c.root, noon)
