@@ -69,16 +69,16 @@ func TestATokenReachesTheIssuer(t *testing.T) {
 }
 
 // TestAVerifierTakesAnothersPlace checks that the replacing verifier's address comes with the
-// token, but only if a quorum remains without its predecessor.
+// token, but only if a majority and a quorum remain without its predecessor.
 func TestAVerifierTakesAnothersPlace(t *testing.T) {
 	o := startOffice(t)
 	_, _, err := statnet(t, "", "token", "create", "--role", "verifier", "--id", "v5", "--replaces", "v1", "--config", filepath.Join(o.Dir, "op-1", "node.yaml"))
 	must.Equal(t, cli.CodeOf(err), cli.Usage)
-	must.ContainsIf(t, err.Error(), "another address with --host", true)
+	must.ContainsIf(t, err.Error(), "first add verifiers until there are three", true)
 
 	o, _ = openOffice(t)
 	c := o.node.Live()
-	c.Verifiers = append(c.Verifiers, config.Verifier{ID: "v2"}) // a quorum by itself
+	c.Verifiers = append(c.Verifiers, config.Verifier{ID: "v2"}, config.Verifier{ID: "v3"}) // a quorum by themselves
 	testkit.Run(t, o.Run)
 	v1 := o.Cluster.Verifiers[0]
 	out, err := enrol(t, Request{Token: o.invite(t, wire.JoinRequest{Node: "verifier/v5", Replaces: "v1"})})

@@ -59,3 +59,30 @@ func TestASuccessorNeedsItsOwnAddressUnlessAQuorumStays(t *testing.T) {
 		})
 	}
 }
+
+func TestNoToolRemovesOneOfTwoVerifiers(t *testing.T) {
+	l := fsmtest.New(t, fsmtest.Options{Verifiers: 2, Quorum: 2, CrashOnly: true})
+	change := VerifierChange{Remove: []string{"v2"}, F: 0, Q: 1, Force: true}
+	unchecked, err := change.body(l.State)
+	must.OK(t, err)
+	must.OK(t, unchecked.check(l.State)) // the ledger would accept it
+	_, proposeErr := propose(t.Context(), ledgerIn(l, "operator/op-1"), "v2.json", change.body)
+	_, signErr := sign(l.State, l.State.Origin(), unchecked, nil, fsmtest.Signer("verifier/v1"), &Outcome{})
+	for _, err := range []error{proposeErr, signErr} {
+		must.Equal(t, cli.CodeOf(err), cli.Usage)
+		must.Contains(t, err.Error(), "only 1 of 2 verifiers would stay")
+	}
+}
+
+func TestACrashOnlyClusterCanAddVerifiers(t *testing.T) {
+	for verifiers, want := range map[int]uint64{1: 2, 2: 2, 3: 3} {
+		l := fsmtest.New(t, fsmtest.Options{Verifiers: verifiers, Quorum: verifiers/2 + 1, CrashOnly: true})
+		b, err := joinChange(*asks("verifier/v5", func(j *wire.JoinRequest) {
+			j.Address, j.Raft, j.Instance = "v5.example:7100", "v5.example:7200", make([]byte, 16)
+			j.Instance[0], j.CosignKey = 5, config.Hex(fsmtest.Signer("verifier/other").Public())
+		}))(l.State)
+		must.OK(t, err)
+		must.OK(t, b.validate(l.State))
+		must.Equal(t, *b.roster.Q, want)
+	}
+}

@@ -53,8 +53,12 @@ func joinVerifiers(s *fsm.State, j wire.JoinRequest, id, reason string) (body, e
 	if j.Replaces != "" {
 		c.Remove = []string{j.Replaces}
 	} else {
-		d := config.DefaultQuorum(len(newestList(s).Verifiers) + 1)
+		n := len(newestList(s).Verifiers) + 1
+		d := config.DefaultQuorum(n)
 		c.F, c.Q = d.Faulty, d.Quorum
+		if s.Cluster().Ledger.FaultModel == config.CrashOnly { // no ROSTER changes the fault model
+			c.F, c.Q = 0, n/2+1
+		}
 	}
 	return c.body(s)
 }

@@ -3,6 +3,8 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
 	"statnet/chain/record"
@@ -72,4 +74,30 @@ func TestAVerifierThatCopiesTheLedgerIgnoresItsOldHandovers(t *testing.T) {
 	must.Equal(t, n.isHandingOver("verifier/v9"), true)
 	n.seen.Store(&view{size: l.State.Size() + 1})
 	must.Equal(t, n.isHandingOver("verifier/v9"), false)
+}
+
+func TestAMajorityOfTheVerifiersMustStay(t *testing.T) {
+	for _, tt := range []struct {
+		verifiers, leaving, joining int
+		refusal                     string
+	}{
+		{1, 0, 1, ""}, {2, 0, 1, ""}, {3, 1, 1, ""}, {3, 1, 0, ""}, {4, 1, 1, ""}, {5, 2, 2, ""},
+		{1, 1, 1, "first add verifiers"}, {2, 1, 1, "first add verifiers"}, {2, 1, 0, "first add verifiers"},
+		{3, 2, 2, "one verifier at a time"}, {4, 2, 2, "one verifier at a time"},
+	} {
+		c := &config.Cluster{Ledger: config.DefaultQuorum(tt.verifiers)}
+		var next []record.GenesisVerifier
+		for i := range tt.verifiers + tt.joining {
+			id := fmt.Sprint("v", i)
+			if i < tt.verifiers {
+				c.Verifiers = append(c.Verifiers, config.Verifier{ID: id, Address: id + ":7100", Raft: id + ":7200"})
+			}
+			if i >= tt.leaving {
+				next = append(next, record.GenesisVerifier{ID: id, Address: id + ":7100", Raft: id + ":7200"})
+			}
+		}
+		if err := CheckSuccessors(c, next); (err == nil) != (tt.refusal == "") || !strings.Contains(fmt.Sprint(err), tt.refusal) {
+			t.Errorf("%+v: got %v", tt, err)
+		}
+	}
 }
