@@ -48,6 +48,8 @@ func silentAmong(excluded []record.Excluded) (ids []string) {
 
 func (q *Querier) addOutage(ctx context.Context, e *failure.Error) {
 	switch k := e.Kind.(type) {
+	case failure.LedgerRefusal:
+		q.blameClock(ctx, e)
 	case failure.NotClosed:
 		e.OverQuota = q.overQuota(q.Verifiers.Reachable(ctx))
 	case failure.Overlap:

@@ -68,6 +68,25 @@ func OffsetFault(ahead time.Duration) string {
 	return ""
 }
 
+// maxQueryLead is the error of a querier's clock from which on it is reported. The ledger refuses queries
+// from 3 minutes ahead and 5 minutes behind.
+const maxQueryLead = 2 * time.Minute
+
+// SetAdvice says what the user of any operating system does about [DescribeLead].
+const SetAdvice = "check this computer's date, time and time zone, and let it set them automatically; if they are right, tell the operator that the verifiers' clocks are wrong"
+
+// DescribeLead says that this computer's clock is that far ahead of the verifiers' clocks. It returns ""
+// for a difference that harms no query.
+func DescribeLead(lead time.Duration) string {
+	switch {
+	case lead > maxQueryLead:
+		return "this computer's clock is " + roughly(lead) + " ahead of the verifiers' clocks"
+	case lead < -maxQueryLead:
+		return "this computer's clock is " + roughly(-lead) + " behind the verifiers' clocks"
+	}
+	return ""
+}
+
 // DescribeJump returns a text such as "2027-04-09 05:20 UTC, 100 days after the ledger's last time".
 func DescribeJump(ledger, machine time.Time) string {
 	return formatMinute(machine) + ", " + roughly(machine.Sub(ledger)) + " after the ledger's last time"

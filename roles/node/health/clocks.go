@@ -36,6 +36,15 @@ func (c *Cluster) markWrongClocks(responses map[string]response) {
 	}
 }
 
+// clockWarning returns the warning about a wrong clock of this machine.
+func (c *Cluster) clockWarning() Warning {
+	fault := clock.DescribeLead(c.ClockLead)
+	if fault == "" {
+		return Warning{}
+	}
+	return Warning{"clock", fault + ", so its queries may be refused.", clock.SetAdvice}
+}
+
 // clockFault says why the age of a gateway's report cannot be told, or returns "". With a wrong clock on either side,
 // an old report looks current for a while.
 func (c *Cluster) clockFault(gateway string) string {

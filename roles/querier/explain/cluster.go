@@ -11,6 +11,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/roles/node"
+	"statnet/roles/node/clock"
 	"statnet/roles/querier/failure"
 	"statnet/wire"
 )
@@ -30,6 +31,11 @@ func aboutCluster(kind failure.Kind, cause error) wording {
 		return wording{
 			terminal: Text{k.Operation + ": refused by the ledger", reasonOf(k.Refusal), "statnet status"},
 			page:     Text{"The verifiers did not accept the query", reasonOf(k.Refusal), checkWardPage},
+		}
+	case failure.WrongClock:
+		return wording{
+			terminal: Text{"the verifiers refuse the query's times", clock.DescribeLead(k.Lead), clock.SetAdvice},
+			page:     Text{"This computer's clock is wrong", clock.DescribeLead(k.Lead), clock.SetAdvice},
 		}
 	case failure.NoKey:
 		return noKey(k)

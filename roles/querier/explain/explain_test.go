@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -38,7 +39,7 @@ func examples() []failure.Kind {
 		failure.FormerPatient{}, failure.OnlyFormerPatients{}, failure.NoTrendRule{}, failure.NoECGRule{}, failure.PatientsNotGranted{}, failure.SeveralRules{},
 		failure.Overlap{}, failure.Overlap{Earlier: report.EarlierResult{Own: true}}, failure.Overlap{Lift: &report.Lift{}},
 
-		failure.LedgerUnavailable{}, failure.Updating{}, failure.LedgerRefusal{Refusal: rule("")}, failure.NoKey{}, failure.TooFewServers{}, failure.NoValidPlan{},
+		failure.LedgerUnavailable{}, failure.Updating{}, failure.LedgerRefusal{Refusal: rule("")}, failure.WrongClock{Lead: time.Hour}, failure.NoKey{}, failure.TooFewServers{}, failure.NoValidPlan{},
 		failure.NotCosigned{}, failure.NotClosed{}, failure.NeverRegistered{}, failure.NotYetRegistered{}, failure.NotStored{}, failure.NoProofKeys{},
 		failure.Pruned{}, failure.Pruned{Receipt: "receipt.tar"},
 		failure.NotFetched{}, failure.NotFetched{Expired: true, Receipt: "receipt.tar"}, failure.Interrupted{}, failure.Interrupted{Query: record.Hash{1}},

@@ -29,6 +29,12 @@ type LedgerRefusal struct {
 	Refusal
 }
 
+// WrongClock is a query that the ledger has refused while this computer's clock is wrong.
+type WrongClock struct {
+	unavailable
+	Lead time.Duration // over the verifiers' clocks; negative if it is behind
+}
+
 // NoKey is a cluster without an active collective key.
 type NoKey struct {
 	unavailable
