@@ -75,6 +75,7 @@ func Of(ctx context.Context, n *node.Node) *Cluster {
 	if n.Config.Role == config.RoleOperator {
 		c.operatorFile = n.Config.File
 	}
+	c.markUnresolved(ctx, n)
 	c.addRemedies()
 	if end := node.RootEndOf(n.Config, time.Now()); end != nil {
 		c.RootExpires = end.At

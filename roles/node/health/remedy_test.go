@@ -1,6 +1,7 @@
 package health
 
 import (
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"statnet/roles/node/clock"
 	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
+	"statnet/test/testkit"
 	"statnet/wire"
 )
 
@@ -28,7 +30,7 @@ func TestTheRemedyOfADeadGatewayOfAWardNamesRestore(t *testing.T) {
 		"on a doctor's computer": {Cluster{shared: []string{"server/s1"}}, dead, true},
 		"a gateway that runs":    {Cluster{wardDir: "ward/cluster"}, faulty, false},
 		"a trial's gateway":      {Cluster{wardDir: "ward/cluster", shared: []string{dead.Path}}, dead, false},
-		"no ward":                {Cluster{}, dead, false},
+		"all on one machine":     {Cluster{localDir: "ward"}, dead, false},
 	} {
 		if got := tt.cluster.remedyFor(tt.gateway); strings.Contains(got, "statnet restore") != tt.want {
 			t.Errorf("%s: remedy %q, want restore in it: %t", name, got, tt.want)
@@ -128,4 +130,32 @@ func TestOnlyAnUnreachableIssuerIsStarted(t *testing.T) {
 	must.Equal(t, issuerRemedy(healthy, service), "")
 	must.Equal(t, issuerRemedy("on fire", service), service.Log())
 	must.HasPrefix(t, issuerRemedy(unreachable, service), service.Start())
+}
+
+func TestALostMachineOfAFoundedClusterIsRestoredFromItsFile(t *testing.T) {
+	founded := filepath.Join(t.TempDir(), nodeconfig.ClusterDir)
+	must.OK(t, os.Mkdir(founded, 0o700))
+	testkit.Write(t, filepath.Join(founded, "ward.yaml"), string(testkit.Read(t, "../../../deploy/study.yaml")))
+	three := append(runningExcept("v2", "s2", "gw-2"), Node{Path: "verifier/v3", Role: config.RoleVerifier, Health: healthy})
+	for _, tt := range []struct {
+		name    string
+		cluster Cluster
+		want    []string
+	}{
+		{"at a hospital", Cluster{wardDir: founded, Nodes: three}, []string{"v2", "s2", "gw-2"}},
+		{"at a researcher", Cluster{Nodes: three}, []string{"v2", "s2", "gw-2"}},
+		{"with two verifiers", Cluster{Nodes: runningExcept("v2", "s2", "gw-2")}, []string{"s2", "gw-2"}},
+		{"in a ward", Cluster{shared: []string{"verifier/v1"}, Nodes: three}, nil},
+	} {
+		var got []string
+		for _, n := range tt.cluster.Nodes {
+			if remedy := tt.cluster.remedyFor(n); strings.Contains(remedy, "machines/ID.age") {
+				must.Contains(t, remedy, "statnet restore ID.age", "statnet up --restore ID.age --dir DIR")
+				got = append(got, n.ID())
+			}
+		}
+		if !slices.Equal(got, tt.want) {
+			t.Errorf("%s: the file is named for %v, want %v", tt.name, got, tt.want)
+		}
+	}
 }
