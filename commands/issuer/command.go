@@ -106,6 +106,9 @@ The flags describe what the operators will be asked to approve once the node has
 enrolled: a gateway's patients, and the node that it replaces, whose patients or
 address it takes over. A server can join only as the replacement of a lost one.
 
+A quorum of the present verifiers must sign a change of verifiers, so the command
+refuses one while too few answer. Restore a lost one of three from its machine's file.
+
 A new token voids the node's earlier tokens and withdraws its pending join request.
 
 If a gateway's card has died, use statnet restore instead, which brings back its
@@ -155,6 +158,9 @@ backup restores that computer. Run statnet doctor with the damaged verifier's --
 // in the folder that an issuer with this --config reads.
 func requestToken(cmd *cobra.Command, n *node.Node, j wire.JoinRequest, life time.Duration) (*pki.Token, error) {
 	if err := issuer.CheckInvitation(n, j, life); err != nil {
+		return nil, err
+	}
+	if err := checkVerifiersCanSign(cmd.Context(), n, j); err != nil {
 		return nil, err
 	}
 	to := n.Config.Renew
