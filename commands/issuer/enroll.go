@@ -292,6 +292,9 @@ func explain(t *pki.Token, err error) error {
 	case wire.CodePhase:
 		return &cli.Error{Code: cli.Usage, What: "TOKEN: it founds a cluster, which needs the cluster's file", Cause: err.Error(), Err: err,
 			Next: "statnet enroll TOKEN -f FILE; the token is still valid"}
+	case wire.CodeUnknownSigner:
+		return &cli.Error{Code: cli.NotAuthorised, What: "enroll " + t.Identity.Path() + " --again: a new certificate does not undo a removal", Cause: err.Error(), Err: err,
+			Next: "stop the node, move its folder and its data away, and run statnet enroll TOKEN without --again; the token is still valid"}
 	case wire.CodeNotAllowed, wire.CodeMalformed:
 		return &cli.Error{Code: cli.NotAuthorised, What: "enroll " + t.Identity.Path() + ": the issuer refuses", Cause: err.Error(), Next: again, Err: err}
 	case wire.CodeBadAnswer:

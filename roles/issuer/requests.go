@@ -107,6 +107,15 @@ func isFulfilled(s *fsm.State, j wire.JoinRequest) bool {
 	return !slices.ContainsFunc(j.Patients, func(p string) bool { return !ok || !slices.Contains(g.Patients, p) })
 }
 
+// checkNotRemoved refuses a key with which a node has left the roster. The ledger would never accept its request.
+func checkNotRemoved(s *fsm.State, path string, key []byte) error {
+	_, isListed := s.Cluster().RecordKey(path)
+	if isListed || !slices.ContainsFunc(s.KeysOf(path), func(had [32]byte) bool { return slices.Equal(had[:], key) }) {
+		return nil
+	}
+	return wire.NewError(wire.CodeUnknownSigner, "%s was removed from the roster, and can return only with new keys", path)
+}
+
 // buildJoinRequest combines what the operator specified for the token with the keys and addresses
 // that the node has authenticated. It returns nil if there is nothing to file: a verifier or
 // server that sends no request only needs a new certificate.
@@ -114,6 +123,10 @@ func (i *Issuer) buildJoinRequest(t *pki.Token, n wire.EnrolRequest) (*wire.Join
 	role := t.Identity.Role
 	sent, ok, err := n.VerifyJoin(t)
 	if err != nil || !ok && Listens(role) {
+		return nil, err
+	}
+	i.ledger.View(func(s *fsm.State) { err = checkNotRemoved(s, t.Identity.Path(), n.RecordKey) })
+	if err != nil {
 		return nil, err
 	}
 	if len(sent.WardDigest) > 0 {
