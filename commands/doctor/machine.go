@@ -197,7 +197,7 @@ func (d *Doctor) dialAll(ctx context.Context, what string, addresses map[string]
 	if len(silent) == 0 {
 		return Line{OK, what, found, ""}
 	}
-	line := Line{Warn, what, found + "; unreachable: " + strings.Join(silent, ", "), "check that they are running, and that no firewall blocks this machine"}
+	line := Line{Warn, what, found + "; unreachable: " + strings.Join(silent, ", "), "check that they are running, and that no firewall blocks this machine; a name that leads to this site's own NAT router needs a line in /etc/hosts"}
 	if len(addresses)-len(silent) < need {
 		line.Level = Fail
 	}
