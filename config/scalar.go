@@ -83,6 +83,8 @@ func describeType(t reflect.Type) string {
 		return "hexadecimal digits"
 	case t == reflect.TypeFor[time.Time]():
 		return "a time"
+	case t == reflect.TypeFor[Switch]():
+		return "true or false"
 	}
 	switch t.Kind() {
 	case reflect.String:

@@ -56,6 +56,8 @@ func schemaOf(t reflect.Type) *schema {
 		return &schema{Type: "string", Pattern: `^([0-9]+(\.[0-9]+)?(ns|us|µs|ms|s|m|h|d|w))+$`}
 	case reflect.TypeFor[Size]():
 		return &schema{Type: "string", Pattern: `^(0|[1-9][0-9]*)(KiB|MiB|GiB|TiB)$`}
+	case reflect.TypeFor[Switch]():
+		return &schema{Type: "boolean"}
 	case reflect.TypeFor[Column]():
 		return &schema{AnyOf: []*schema{{Type: "string"}, {Type: "integer"}}}
 	case reflect.TypeFor[Hex]():

@@ -48,7 +48,7 @@ func scalarText(n ast.Node, v reflect.Value) (string, bool) {
 	case *ast.FloatNode:
 		return n.Token.Value, isTextual(v.Type())
 	case *ast.BoolNode:
-		return fmt.Sprint(n.Value), v.Kind() == reflect.Bool
+		return fmt.Sprint(n.Value), v.Kind() == reflect.Bool || v.Type() == reflect.TypeFor[Switch]()
 	}
 	return "", false
 }
