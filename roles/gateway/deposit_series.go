@@ -68,6 +68,7 @@ func (d *depositor) followSeries(ctx context.Context) error {
 		d.logFault(ctx, d.seriesFault, err)
 		d.seriesFault = err
 		d.mu.Unlock()
+		d.isStarting.Store(false)
 		pause, wake := heldEvery, d.wake
 		switch {
 		case err == nil:
@@ -126,7 +127,7 @@ func (d *depositor) replaceIfDue(ctx context.Context) (hasUploaded bool, err err
 	})
 	if errors.Is(err, errNewDamage) {
 		return true, d.inTurn(ctx, func(s *depositState) error {
-			s.Claimed = before.Claimed // the issuer has stored nothing
+			s.Claimed = before.Claimed // the holder has stored nothing
 			d.noteDamage(s)
 			return nil
 		})
@@ -138,7 +139,7 @@ func (d *depositor) replaceIfDue(ctx context.Context) (hasUploaded bool, err err
 	if err := d.inTurn(ctx, func(s *depositState) error { s.goOn(next); return nil }); err != nil {
 		return true, err
 	}
-	d.g.Config.Log.Info("the store is deposited in the ward's backup", "series", series)
+	d.g.Config.Log.Info("the store is deposited", "series", series)
 	if len(mark.Damage) > 0 {
 		d.g.Config.Log.Warn("the deposits have damaged rows of gateway.db, which no restore cures", "rows", len(mark.Damage))
 	}

@@ -136,7 +136,7 @@ func (s depositState) isFreeOfErased(st *store.Store) (bool, error) {
 	return s.isOnlySeries() && !holdsErased, err
 }
 
-// HasDeposited reports whether the ward's backup folder may have deposits of a store.
+// HasDeposited reports whether a holder may have deposits of a store.
 func HasDeposited(st *store.Store) (bool, error) {
 	s, err := readDepositState(st)
 	return s.Claimed != 0, err
@@ -146,7 +146,7 @@ func HasDeposited(st *store.Store) (bool, error) {
 type Replacement struct {
 	IsNeedless bool // the gateway has never made a deposit
 	IsDone     bool
-	IsOff      bool   // the ward has no backup folder any more, so they never will be
+	IsOff      bool   // the gateway makes no deposits any more, so they never will be
 	Fault      string // why the last attempt has failed
 }
 

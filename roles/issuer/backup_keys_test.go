@@ -51,10 +51,10 @@ func TestLostReplacedKeysAreSoughtHourlyAndForANewWriter(t *testing.T) {
 
 func TestProofKeysThatNoVerifierHasDoNotStopTheBackup(t *testing.T) {
 	k := startBackupOffice(t).keeper
-	must.OK(t, k.openWriter(k.folder))
+	must.OK(t, k.openWriter(k.holder.Folder()))
 	save := func(answer error) error {
 		fetch := func(context.Context, record.Hash, int64) ([]byte, error) { return nil, answer }
-		return k.saveProofKeys(t.Context(), k.folder, []record.Hash{{1}}, fetch)
+		return k.saveProofKeys(t.Context(), k.holder.Folder(), []record.Hash{{1}}, fetch)
 	}
 	must.Is(t, save(context.DeadlineExceeded), context.DeadlineExceeded)
 	must.Equal(t, k.currentReport().LacksProofKeys, false)

@@ -71,7 +71,7 @@ func (i *Issuer) open() error {
 		return err
 	}
 	i.keeper = newKeeper(n, i.ledger)
-	i.nodes.RegisterDeposits(i.keeper)
+	i.nodes.RegisterDeposits(i.keeper.holder)
 	if len(n.Cluster.SharedComputer) == 0 {
 		i.machines = &machineFiles{node: n}
 		i.nodes.RegisterMachines(i.machines)

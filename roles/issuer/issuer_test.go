@@ -26,6 +26,7 @@ func TestFiguresOfTheIssuer(t *testing.T) {
 	for _, m := range o.Metrics() {
 		got[m.Name+" "+m.Of] = m.Value
 	}
+	delete(got, "deposit_saved_seconds gw-1") // it appears with the first listing
 	if ends := time.Unix(int64(got["issuer_expires_seconds gateway"]), 0); len(got) != 6 || got["ledger_size "] != 1 || !ends.After(time.Now()) {
 		t.Errorf("figures = %v", got)
 	}
@@ -71,14 +72,15 @@ func TestCloseReleasesTheLedger(t *testing.T) {
 }
 
 func TestAnOperatorGetsTheReportOfTheBackup(t *testing.T) {
-	o, then := startOffice(t), time.Unix(1_800_000_000, 0)
+	o, then := startBackupOffice(t), time.Unix(1_800_000_000, 0)
 	o.keeper.mu.Lock()
-	o.keeper.report = backup.Report{Dir: "/mnt/nas", Saved: then, Fault: "not mounted", Deposits: map[string]time.Time{"gw-1": then, "gw-2": {}}}
+	o.keeper.report = backup.Report{Dir: "/mnt/nas", Saved: then, Fault: "not mounted"}
 	o.keeper.mu.Unlock()
+	must.OK(t, o.keeper.holder.Keep(o.node.Cluster))
 	status, err := o.node.Issuer().Status(t.Context())
 	must.OK(t, err)
 	got := backup.ReportIn(status.Detail)
-	if got.Dir != "/mnt/nas" || !got.Saved.Equal(then) || got.Fault != "not mounted" || !got.Deposits["gw-1"].Equal(then) || !got.Deposits["gw-2"].IsZero() {
+	if got.Dir != "/mnt/nas" || !got.Saved.Equal(then) || got.Fault != "not mounted" || len(got.Deposits) != 1 {
 		t.Errorf("report = %+v", got)
 	}
 }

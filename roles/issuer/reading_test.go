@@ -11,6 +11,7 @@ import (
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
 	"statnet/roles/node/health"
+	"statnet/roles/node/holder"
 	"statnet/test/ledgerward"
 	"statnet/test/level"
 	"statnet/test/must"
@@ -45,7 +46,7 @@ func TestAnIssuerThatReadsTheLedgerJudgesNothingByAFormerRoster(t *testing.T) {
 	i, w, operator := startReading(t)
 	must.OK(t, backup.NewKey().Save(filepath.Join(operator.Config.Dir, backup.KeyFile)))
 	i.keeper.moveTo(t.TempDir())
-	must.OK(t, i.keeper.folder.Create())
+	must.OK(t, i.keeper.holder.Folder().Create())
 	i.keeper.setFault(backup.ErrUnconfirmed) // by a round before the verifiers had started
 	details := func() map[string]string {
 		status, err := operator.Issuer().Status(t.Context())
@@ -100,7 +101,8 @@ func TestAMomentWithoutTheVerifiersIsNoError(t *testing.T) {
 func TestANewBackupForgetsTheFaultsOfTheOld(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log testkit.Log
-		k := &keeper{node: &node.Node{Log: log.Logger()}, findings: &findings{}}
+		n := &node.Node{Log: log.Logger(), Config: &config.Node{DataDir: t.TempDir()}}
+		k := &keeper{node: n, holder: holder.New(n)}
 		k.logFault(backup.ErrForeign)
 		k.moveTo("")
 		k.logFault(backup.ErrForeign)

@@ -12,6 +12,8 @@
 // snapshot of its own files, which could lack a signature that it has given. A [Rebuild] takes the longest ledger that the
 // folder and the surviving nodes prove, and all verifiers start from that.
 //
+// In any other cluster the folder is in a node's data directory, and has only deposits.
+//
 // A gateway decides whether a new series of its deposits may begin. This package then deletes the
 // former series. It also deletes the deposits of removed gateways and former keys, after 30 days.
 package backup

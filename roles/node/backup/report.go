@@ -19,13 +19,15 @@ const (
 // ErrUnconfirmed is the fault of a backup while the issuer cannot learn the ledger's size. `statnet status` matches its text.
 var ErrUnconfirmed = errors.New("the verifiers do not answer the issuer")
 
-// Report is what a ward's issuer knows of its backup.
+// Report is what a ward's issuer knows of its backup, or another node of the deposits that it holds.
 type Report struct {
 	Dir      string               // the folder that the operator has chosen; "" for none
 	Saved    time.Time            // when it last had the whole ledger; zero if not since the issuer's start
 	Tried    time.Time            // when the last finished attempt began
 	Fault    string               // why it has failed
 	Deposits map[string]time.Time // the newest of each gateway of the roster, by id; zero for none
+
+	IsInDataDir bool // see [Folder.IsInDataDir]; Saved is then when the deposits were last listed
 
 	ProofKeys      record.Hash // the manifest of the newest proof keys that the folder has whole; zero for none
 	LacksProofKeys bool        // neither the folder nor any verifier has all files of the keys in force
@@ -40,7 +42,7 @@ func (r Report) HasBadFiles() bool {
 	return r.KeysFault != "" || r.LacksProofKeys || len(r.Damaged) > 0 || len(r.Refused) > 0
 }
 
-// The keys of a [Report] among the details of the issuer's status.
+// The keys of a [Report] among the details of a status.
 const (
 	dirKey        = "backup_dir"
 	savedKey      = "backup_saved"
@@ -49,6 +51,7 @@ const (
 	keysFaultKey  = "backup_keys_fault"
 	proofKeysKey  = "backup_proof_keys"
 	lacksKeysKey  = "backup_lacks_proof_keys"
+	inDataDirKey  = "backup_in_data_dir"
 	depositPrefix = "deposit "
 	damagedPrefix = "deposit_damaged "
 	refusedPrefix = "deposit_refused "
@@ -64,7 +67,7 @@ func (r Report) AddTo(detail map[string]string) {
 	for id, newest := range r.Deposits {
 		detail[depositPrefix+id] = newest.UTC().Format(time.RFC3339)
 	}
-	detail[keysFaultKey] = r.KeysFault
+	detail[keysFaultKey], detail[inDataDirKey] = r.KeysFault, strconv.FormatBool(r.IsInDataDir)
 	detail[proofKeysKey], detail[lacksKeysKey] = hex.EncodeToString(r.ProofKeys[:]), strconv.FormatBool(r.LacksProofKeys)
 	for id, damage := range r.Damaged {
 		detail[damagedPrefix+id] = damage
@@ -87,6 +90,17 @@ func ReportIn(detail map[string]string) Report {
 		r.ProofKeys = record.Hash(manifest)
 	}
 	r.LacksProofKeys, _ = strconv.ParseBool(detail[lacksKeysKey])
+	r.IsInDataDir, _ = strconv.ParseBool(detail[inDataDirKey])
+	return r
+}
+
+// TakeReport is like [ReportIn], and also removes the report from the details.
+func TakeReport(detail map[string]string) Report {
+	r, keys := ReportIn(detail), map[string]string{}
+	r.AddTo(keys)
+	for key := range keys {
+		delete(detail, key)
+	}
 	return r
 }
 

@@ -1,6 +1,7 @@
-package issuer
+package holder
 
 import (
+	"context"
 	"io"
 	"os"
 	"path/filepath"
@@ -9,29 +10,55 @@ import (
 	"testing"
 	"time"
 
+	"statnet/roles/node"
 	"statnet/roles/node/backup"
+	"statnet/roles/node/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 	"statnet/wire"
 )
 
-// backupOffice is an office with a backup folder, whose rounds and read-backs the test runs itself.
+// backupOffice is a holder that gw-1 can reach. The test runs its listings and read-backs itself.
 type backupOffice struct {
-	*office
+	*Holder
+	*provision.Written
 	t      *testing.T
 	client *wire.IssuerClient // of gw-1
 	own    backup.Deposits
 }
 
-func startBackupOffice(t *testing.T) *backupOffice {
-	o := &backupOffice{office: startOffice(t), t: t}
-	must.OK(t, backup.NewKey().Save(filepath.Join(o.node.Config.Dir, backup.KeyFile)))
-	o.keeper.moveTo(t.TempDir())
-	must.OK(t, o.keeper.folder.Create())
-	key, _ := o.node.Cluster.RecordKey("gateway/gw-1")
-	o.client, o.own = wardtest.Open(t, o.Written, "gw-1").Issuer(), o.keeper.folder.DepositsOf("gw-1", key)
+func startOffice(t *testing.T, open func(*node.Node) *Holder) *backupOffice {
+	w, nodes, public := wardtest.WithIssuer(t)
+	must.OK(t, public.Close())
+	n := wardtest.Open(t, w, "op-1")
+	o := &backupOffice{Holder: open(n), Written: w, t: t, client: wardtest.Open(t, w, "gw-1").Issuer()}
+	s := wire.NewServer(n.Credentials, n.Log, n.Known)
+	s.RegisterDeposits(o.Holder)
+	s.RegisterStatus(o.WithReport(func(context.Context) (wire.NodeStatus, error) {
+		return wire.NodeStatus{Path: n.Config.Path(), Detail: map[string]string{}}, nil
+	}))
+	wardtest.Serve(t, s, nodes)
+	o.useFolder(o.Folder())
 	return o
+}
+
+// startBackupOffice returns the holder of a ward with a backup folder.
+func startBackupOffice(t *testing.T) *backupOffice {
+	o := startOffice(t, New)
+	must.OK(t, o.useNewFolder().Create())
+	return o
+}
+
+func (o *backupOffice) useNewFolder() backup.Folder {
+	o.useFolder(backup.Folder{Dir: backup.FolderIn(o.t.TempDir()), Origin: o.node.Origin, Key: backup.NewKey()})
+	return o.Folder()
+}
+
+func (o *backupOffice) useFolder(f backup.Folder) {
+	o.MoveTo(f)
+	key, _ := o.node.Cluster.RecordKey("gateway/gw-1")
+	o.own = f.DepositsOf("gw-1", key)
 }
 
 func (o *backupOffice) put(series, number uint64) error {
@@ -52,24 +79,26 @@ func (o *backupOffice) file(series, number uint64) string {
 
 // report lists the deposits, and returns the report as an operator gets it.
 func (o *backupOffice) report() backup.Report {
-	must.OK(o.t, o.keeper.keepDeposits(o.keeper.folder, o.node.Cluster))
+	must.OK(o.t, o.Keep(o.node.Cluster))
 	detail := map[string]string{}
-	o.keeper.currentReport().AddTo(detail)
+	o.Complete(backup.Report{Dir: o.Folder().Dir}).AddTo(detail)
 	return backup.ReportIn(detail)
 }
 
-// restart makes the keeper forget what it has only in memory.
+// restart makes the holder forget what it has only in memory.
 func (o *backupOffice) restart() {
-	stored := readFindings(o.keeper.findings.file, o.log.Logger())
-	o.keeper.findings.mu.Lock()
-	o.keeper.findings.byPath = stored.byPath
-	o.keeper.findings.mu.Unlock()
-	o.keeper.moveTo(o.keeper.currentReport().Dir)
+	stored := readFindings(o.findings.file, o.node.Log)
+	o.findings.mu.Lock()
+	o.findings.byPath = stored.byPath
+	o.findings.mu.Unlock()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.newest, o.listed = nil, nil
 }
 
 func (o *backupOffice) readBackAt(now time.Time) {
 	o.report()
-	o.keeper.readBackIfDue(o.t.Context(), func() time.Time { return now })
+	o.readBackIfDue(o.t.Context(), func() time.Time { return now })
 }
 
 // requireDamage checks that the gateway and the operator both learn of a bad file, or of none if file is "".
@@ -101,10 +130,10 @@ func TestDepositsAreReadBackWeeklyDespiteRestarts(t *testing.T) {
 	o.readBackAt(monday)
 	testkit.Write(t, o.file(5, 1), "rowz")
 	o.restart()
-	o.readBackAt(monday.Add(backupRecheck - time.Second))
+	o.readBackAt(monday.Add(readBackEvery - time.Second))
 	o.requireDamage("")
 	o.restart()
-	o.readBackAt(monday.Add(backupRecheck))
+	o.readBackAt(monday.Add(readBackEvery))
 	o.requireDamage(o.file(5, 1))
 	o.restart()
 	must.OK(t, o.put(6, 0))
@@ -120,7 +149,7 @@ func TestADepositThatIsPutBackIsGoodAfterUp(t *testing.T) {
 	o.readBackAt(monday)
 	o.requireDamage(o.file(5, 0))
 	testkit.Write(t, o.file(5, 0), "rows")
-	o.keeper.findings.askForReadBack(monday.Add(time.Minute))
+	o.findings.askForReadBack(monday.Add(time.Minute))
 	o.readBackAt(monday.Add(time.Minute))
 	o.requireDamage("")
 }
@@ -151,17 +180,16 @@ func TestDepositsThatVanishAreReported(t *testing.T) {
 func TestLostDepositsCanBeGivenUp(t *testing.T) {
 	for name, giveUp := range map[string]func(*backupOffice){
 		"a new folder": func(o *backupOffice) {
-			o.keeper.moveTo(o.t.TempDir())
-			must.OK(o.t, o.keeper.folder.Create())
+			must.OK(o.t, o.useNewFolder().Create())
 		},
 		"a backup that ends and begins again": func(o *backupOffice) {
-			chosen := o.keeper.currentReport().Dir
-			o.keeper.moveTo("")
+			chosen := o.Folder()
+			o.MoveTo(backup.Folder{})
 			o.restart()
-			o.keeper.moveTo(chosen)
+			o.MoveTo(chosen)
 		},
 		"a restart without the findings": func(o *backupOffice) {
-			must.OK(o.t, os.Remove(o.keeper.findings.file))
+			must.OK(o.t, os.Remove(o.findings.file))
 			o.restart()
 		},
 	} {
@@ -199,17 +227,6 @@ func TestARefusalEndsIfTheGatewayDoesNotTryAgain(t *testing.T) {
 	found := finding{Whole: refusal{"full", monday}}
 	must.Equal(t, found.refusal(monday.Add(refusalLife-time.Second)), "full")
 	must.Equal(t, found.refusal(monday.Add(refusalLife)), "")
-}
-
-func TestKeysThatCannotBeRepairedAreReportedUntilTheyAreSaved(t *testing.T) {
-	o := startBackupOffice(t)
-	folder := o.keeper.folder
-	testkit.Write(t, filepath.Join(folder.Dir, "keys.age"), "")
-	o.keeper.checkKeys(folder)
-	must.HasSuffix(t, o.report().KeysFault, "keys.age: it is truncated or altered")
-	must.OK(t, folder.WriteKeys(backup.NewPassphrase(), nil))
-	o.keeper.checkKeys(folder)
-	must.Equal(t, o.report().HasBadFiles(), false)
 }
 
 func TestStoredKeysStay(t *testing.T) {

@@ -1,4 +1,4 @@
-package issuer
+package holder
 
 import (
 	"encoding/json"
@@ -19,18 +19,19 @@ import (
 const findingsFile = "backup-findings.json"
 
 const (
-	readBackRetry = 10 * time.Minute // after a read-back that could not be finished
-	refusalLife   = 4 * time.Hour    // a gateway repeats a refused deposit within an hour, and an upload may take two
+	readBackEvery = 7 * 24 * time.Hour // only reading finds damage that sizes do not show
+	readBackRetry = 10 * time.Minute   // after a read-back that could not be finished
+	refusalLife   = 4 * time.Hour      // a gateway repeats a refused deposit within an hour, and an upload may take two
 )
 
-// finding is what the issuer knows of a gateway's deposits that no listing shows.
+// finding is what the holder knows of a gateway's deposits that no listing shows.
 type finding struct {
 	ReadAt    time.Time `json:"read_at,omitzero"`     // when the last read-back began
 	ReadFault string    `json:"read_fault,omitempty"` // why it could not be finished
 	BadSeries uint64    `json:"bad_series,omitempty"` // in which it has found a bad deposit; 0 for none
 	BadNumber uint64    `json:"bad_number,omitempty"`
 
-	// WereListed is set once a round has seen deposits. A gateway that has lost all looks like one that has made none.
+	// WereListed is set once a listing has seen deposits. A gateway that has lost all looks like one that has made none.
 	WereListed bool `json:"were_listed,omitempty"`
 
 	Whole   refusal `json:"refused_whole,omitzero"`
@@ -103,7 +104,7 @@ func (f *findings) askForReadBack(now time.Time) {
 func (f *findings) isReadBackDue(own backup.Deposits, now time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	last, pause := f.byPath[own.Path()], backupRecheck
+	last, pause := f.byPath[own.Path()], readBackEvery
 	if last.ReadFault != "" {
 		pause = readBackRetry
 	}
