@@ -15,7 +15,7 @@ import (
 	"statnet/wire"
 )
 
-// Examine returns the whole verdict: on the nodes, the patients of a roster and, for the operator of a ward, its
+// Examine returns the whole verdict: on the nodes, their recordings, the patients of a roster and, for the operator of a ward, its
 // issuer and backup. It waits up to [lagTime] for a server that is behind the verifiers.
 func Examine(ctx context.Context, n *node.Node, r Roster) *Cluster {
 	c := Of(ctx, n)
@@ -24,6 +24,7 @@ func Examine(ctx context.Context, n *node.Node, r Roster) *Cluster {
 	})
 	c.Issuer, c.Backup = c.AskIssuer(ctx, n)
 	c.Machines = askMachines(ctx, n)
+	c.examineRecordings(ctx, n, r)
 	c.examinePatients(ctx, n, r)
 	return c
 }

@@ -169,7 +169,7 @@ func (c *Cluster) AskForBackup(ctx context.Context, n *node.Node) *Backup {
 	b := &Backup{Health: issuerIsSilent}
 	if status, err := n.Issuer().Status(ctx); err == nil {
 		r := backup.ReportIn(status.Detail)
-		if b.Dir = r.Dir; r.Dir == "" {
+		if b.Dir = r.Dir; r.Dir == "" || r.IsInDataDir {
 			return nil
 		}
 		b.judge(c, r, nodeconfig.Service{}, time.Now())
