@@ -19,6 +19,8 @@ func Command() *cobra.Command {
 		Long: `Shows the health of every verifier and server, and of the gateways attached to
 the servers. The exit code is 7 if any node is not ok. On a ward's computer it also
 shows the backup, and the exit code is 7 if there is one and it is not current.
+For an operator it is also 7 while a gateway's real recordings have no current copy on
+another machine, unless the whole cluster runs on one computer.
 
 The last lines say how many patients are recorded, and who is not. Patients do not
 change the exit code. The lines before them name the worn and the free stock straps.
