@@ -47,9 +47,9 @@ func describeDeposits(r backup.Report, id string) string {
 	isCurrent := !r.Saved.IsZero() && r.Fault == ""
 	switch {
 	case !r.Deposits[id].IsZero():
-		return id + " has deposits in the ward's backup"
+		return id + " has deposits"
 	case r.Dir == "" || isCurrent:
 		return ""
 	}
-	return "the ward's backup cannot be checked now, and may have deposits of " + id
+	return "the issuer's backup cannot be checked now, and may have deposits of " + id
 }

@@ -128,7 +128,7 @@ func (e eraser) run(ctx context.Context, w whereabouts) (Erased, error) {
 	}
 	replacement, err := e.replaceDeposits(ctx)
 	if out.Replaced = replacement.IsDone && !replacement.IsNeedless; replacement.IsOff {
-		out.Warnings = append(out.Warnings, "the ward has no backup folder any more: delete its former one, which may still hold the patient")
+		out.Warnings = append(out.Warnings, "this gateway makes no deposits any more: delete its former ones, which may still hold the patient")
 		fmt.Fprintln(e.progress, "warning: "+out.Warnings[len(out.Warnings)-1])
 	}
 	return out, err

@@ -30,7 +30,7 @@ func formerDepositsOf(c *config.Cluster, keys []fsm.FormerKey) (out []FormerDepo
 
 // describe says what an erasure leaves of a patient, until when, and how to delete it.
 func (d FormerDeposits) describe(patient string) string {
-	return fmt.Sprintf("any deposits that %s made before it was enrolled again or removed may hold %s. Their deletion is due on %s, plus the time in which the ward's computer or its backup is off. "+
+	return fmt.Sprintf("any deposits that %s made before it was enrolled again or removed may hold %s. Their deletion is due on %s, plus the time in which their holder or its disk is off. "+
 		"To delete them now, with the other patients' recordings in them, run in the backup's folder on that computer: sudo rm -rf %s",
 		d.Gateway, patient, d.Due.Format(time.DateOnly), d.Folder)
 }

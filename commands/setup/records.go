@@ -123,7 +123,7 @@ func (b checkedBackup) install(flags *pflag.FlagSet, out io.Writer, to target) (
 	if errors.Is(err, fs.ErrNotExist) {
 		n, err := install(flags, b.folder, to)
 		if err == nil && n.Role == config.RoleQuerier {
-			_, err = fmt.Fprintf(out, "not restored: your readings, notes, results and the patients' names, because statnet 0.6 or earlier wrote this file without them. "+
+			_, err = fmt.Fprintf(out, "not restored: your readings, notes, results and the patients' names, because this file has only your keys and settings. "+
 				"If you have a copy of %s, %s and %s, put it into %s\n", querier.QueriesDir, names.EnteredFile, names.TableFile, to.data)
 		}
 		return n, err

@@ -166,5 +166,5 @@ func TestADoctorHearsWhatHerFileLacks(t *testing.T) {
 	testkit.Write(t, file, testkit.Written(t, func(w io.Writer) error { return backup.WriteArchive(w, key, identity) }))
 	out, err = restoreTo(file, key.Reveal(), newDisk(t))
 	must.OK(t, err)
-	requireSaid(t, out, "not restored: your readings, notes, results and the patients' names, because statnet 0.6 or earlier")
+	requireSaid(t, out, "not restored: your readings, notes, results and the patients' names, because this file has only your keys")
 }

@@ -114,8 +114,8 @@ func keyLinesOf(m config.Member, roster *config.Cluster) []byte {
 }
 
 // describeUnprotected assumes that a machine keeps its nodes as this one does, whose folder of statnet up is ward.
-func describeUnprotected(m founding.Machine, ward string) health.Unprotected {
-	out, folder := health.Unprotected{Machine: m.String()}, m.Nodes[0].ID
+func describeUnprotected(m founding.Machine, ward string) health.UnprotectedMachine {
+	out, folder := health.UnprotectedMachine{Machine: m.String()}, m.Nodes[0].ID
 	for _, n := range m.Nodes {
 		out.Nodes = append(out.Nodes, n.Path())
 		if m.HasWardFolder() && n.Role == config.RoleOperator {

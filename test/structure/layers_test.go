@@ -100,6 +100,8 @@ var layers = []struct {
 	{"roles/node/proofkeys", []string{"chain/record", "crypto/zk", "internal/disk"}},
 	// A node's part in a ceremony rests on an opened node.
 	{"roles/node/contributor", []string{"config", "crypto/zk/...", "chain/...", "wire", "internal/...", "roles/node/..."}},
+	// The issuer and the verifiers hold deposits with the same code.
+	{"roles/node/holder", []string{"config", "chain/record", "wire", "internal/disk", "roles/node", "roles/node/backup", "roles/node/clock"}},
 	// The verdict on a ward's health rests on an opened node.
 	{"roles/node/health", []string{"config", "crypto/pki", "chain/...", "wire", "internal/...", "roles/node/..."}},
 	// Every process loads its identity, roster and connections before it takes a role.

@@ -14,12 +14,12 @@ import (
 // Machines says whose keys would die with their disk. Its methods accept nil, which is that of a ward, of a cluster
 // without an issuer, and of any caller but an operator.
 type Machines struct {
-	Unprotected []Unprotected `json:"unprotected,omitempty"`
+	Unprotected []UnprotectedMachine `json:"unprotected,omitempty"`
 	Unknown     string        `json:"unknown,omitempty"` // why the issuer has not said
 }
 
-// Unprotected is a machine of which no other holds the present keys.
-type Unprotected struct {
+// UnprotectedMachine is a machine of which no other holds the present keys.
+type UnprotectedMachine struct {
 	Machine string   `json:"machine"`
 	Nodes   []string `json:"nodes"`  // paths
 	Remedy  string   `json:"remedy"` // the command to run on it
@@ -51,7 +51,7 @@ func askMachines(ctx context.Context, n *node.Node) *Machines {
 	return &m
 }
 
-func (u Unprotected) hasOnlyQueriers() bool {
+func (u UnprotectedMachine) hasOnlyQueriers() bool {
 	return !slices.ContainsFunc(u.Nodes, func(path string) bool { return !strings.HasPrefix(path, config.RoleQuerier+"/") })
 }
 
