@@ -163,7 +163,7 @@ func checkWritten(r Request) (*Outcome, error) {
 		}
 		out.Passphrase, out.paper = passphrase.Reveal(), machine.Paper(passphrase)
 		if id.Role == pki.RoleGateway {
-			out.paper += "\nAnother machine will hold its recordings, encrypted. To prevent that, add deposits: false to its node.yaml before it records."
+			out.paper += "\nAnother machine will hold its recordings, encrypted. To prevent that, add deposits: false to its node.yaml before it records, and run statnet backup."
 		}
 	}
 	out.grantFlags = grantFlags(n.Cluster)

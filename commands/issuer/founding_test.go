@@ -51,12 +51,16 @@ func coordinate(t *testing.T, file string) (f *founding.Founder, token string, k
 	return f, regexp.MustCompile(`statnet1-\S+`).FindString(said.String()), keyboard, ended
 }
 
+// issuersMachine lets the other nodes of a test count as other machines.
+const issuersMachine = "coordinator"
+
 // startIssuer runs the issuer of a coordinator that has agreed.
 func startIssuer(t *testing.T, f *founding.Founder) {
 	t.Helper()
 	n, err := node.OpenFile(filepath.Join(f.Dir, "cluster", "op-a", "node.yaml"))
 	must.OK(t, err)
 	t.Cleanup(func() { _ = n.Close() })
+	n.Machine = issuersMachine
 	nodes, err := net.Listen("tcp", n.Config.Issuer.Listen)
 	must.OK(t, err)
 	public, err := net.Listen("tcp", n.Config.Issuer.EnrolListen)

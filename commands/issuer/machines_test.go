@@ -70,9 +70,17 @@ func TestAMachineIsProtectedOnceAnotherHoldsItsKeys(t *testing.T) {
 	const both = "127.0.0.1 (v1 s1 gw-a op-a dpo-1); res"
 	must.Equal(t, unprotected(t, operator), both)
 
-	must.OK(t, openNode(t, filepath.Join(f.Dir, "cluster", "s1", "node.yaml")).ExchangeMachineFiles(t.Context()))
-	must.Equal(t, unprotected(t, operator), both) // that node is on the issuer's own disk
+	querier.Machine = issuersMachine
+	must.OK(t, querier.ExchangeMachineFiles(t.Context()))
+	must.Equal(t, unprotected(t, operator), both) // they share one disk
 
+	elsewhere := openNode(t, filepath.Join(f.Dir, "cluster", "s1", "node.yaml"))
+	must.OK(t, os.Remove(filepath.Join(elsewhere.Config.Dir, "machine.age")))
+	must.OK(t, elsewhere.ExchangeMachineFiles(t.Context()))
+	must.Equal(t, unprotected(t, operator), "")
+	must.Equal(t, nodesIn(t, filepath.Join(elsewhere.Config.DataDir, backup.HeldName("res")), shown), []string{"querier/res"})
+
+	querier.Machine = elsewhere.Machine
 	must.OK(t, querier.ExchangeMachineFiles(t.Context()))
 	must.Equal(t, unprotected(t, operator), "")
 	must.Equal(t, nodesIn(t, filepath.Join(operator.Config.DataDir, backup.HeldName("res")), shown), []string{"querier/res"})

@@ -11,7 +11,9 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/disk"
 	"statnet/roles/node"
+	"statnet/roles/node/backup"
 	"statnet/roles/node/clock"
 	"statnet/roles/node/nodeconfig"
 	"statnet/store"
@@ -55,6 +57,9 @@ func LacksStore(n *config.Node) bool {
 // restoreAtStart does what a gateway's restore has left undone, or restores a lost store. It changes the assignments
 // only as [adoptAssignments] does.
 func restoreAtStart(ctx context.Context, n *node.Node, setup *nodeconfig.Setup) error {
+	if os.Remove(filepath.Join(n.Config.DataDir, backup.NewGatewayFile)) == nil && !HasSnapshot(n.Config) && !AwaitsAssignments(n.Config) {
+		return disk.SyncDir(n.Config.DataDir)
+	}
 	if AwaitsRestore(n.Config) {
 		releaseLedger(n)
 	} else if err := os.RemoveAll(filepath.Join(n.Config.DataDir, snapshotFile)); err != nil { // no erasure would reach it

@@ -31,7 +31,7 @@ func TestAnIssuerOutsideAWardHoldsDepositsInItsDataDirectory(t *testing.T) {
 	gateway := wardtest.Open(t, o.Written, "gw-1").Issuer()
 	held, err := gateway.Deposits(t.Context())
 	must.OK(t, err)
-	must.Equal(t, held, wire.Deposits{Machine: o.node.Machine()})
+	must.Equal(t, held, wire.Deposits{Machine: o.node.Machine})
 	must.Equal(t, o.keeper.holder.Folder().Dir, backup.FolderIn(o.node.Config.DataDir))
 	status, err := gateway.Status(t.Context())
 	must.OK(t, err)

@@ -3,6 +3,7 @@ package issuer
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,8 +21,11 @@ import (
 	"statnet/wire"
 )
 
-// takenFile, in the issuer's data directory, has the digest of its machine's file once another machine has stored that.
+// takenFile, in the issuer's data directory, lists the digests of its machine's files that another machine has stored.
 const takenFile = "machine.taken"
+
+// isHere is the line that the issuer adds to the list of keys of a node on its own machine.
+var isHere = []byte("on the issuer's machine\n")
 
 // machineFiles implements [wire.MachineHandler] for an issuer outside a ward.
 type machineFiles struct {
@@ -40,60 +44,89 @@ func (m *machineFiles) caller(ctx context.Context) (string, error) {
 }
 
 // HandMachineFile implements [wire.MachineHandler].
-func (m *machineFiles) HandMachineFile(ctx context.Context, file, keys []byte) error {
+func (m *machineFiles) HandMachineFile(ctx context.Context, machine string, sealed, keys []byte) error {
 	id, err := m.caller(ctx)
 	if err != nil {
 		return err
 	}
+	if machine == m.node.Machine {
+		keys = slices.Concat(keys, isHere)
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if err := (backup.MachineFile{Sealed: file, Keys: keys}).Hold(m.node.Config.DataDir, id); err != nil {
+	if err := (backup.MachineFile{Sealed: sealed, Keys: keys}).Hold(m.node.Config.DataDir, id); err != nil {
 		return wire.NewError(wire.CodeUnavailable, "store the file of %s: %v", id, err)
 	}
 	return nil
 }
 
 // TakeMachineFile implements [wire.MachineHandler].
-func (m *machineFiles) TakeMachineFile(ctx context.Context, held []byte) (file, callers []byte, err error) {
+func (m *machineFiles) TakeMachineFile(ctx context.Context, machine string, held [][]byte) (out wire.TakenFile, err error) {
 	id, err := m.caller(ctx)
 	if err != nil {
-		return nil, nil, err
+		return out, err
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	c := m.node.Config
-	own, callers := backup.OwnMachineFile(c.Dir), backup.HeldMachineFile(c.DataDir, id).Digest()
-	switch {
-	case own.Sealed == nil || !bytes.Equal(held, own.Digest()):
-		return own.Sealed, callers, nil
-	case m.isTaken(own):
-		return nil, callers, nil
+	isCallerHere, data := machine == m.node.Machine, m.node.Config.DataDir
+	if callers := backup.HeldMachineFile(data, id); callers.Has(isHere) == isCallerHere { // otherwise the caller has moved
+		out.Callers = callers.Digest()
 	}
-	return nil, callers, disk.WriteFile(filepath.Join(c.DataDir, takenFile), held)
+	if isCallerHere {
+		return out, nil
+	}
+	taken := m.taken()
+	for _, f := range m.files() {
+		switch {
+		case !f.isHere:
+		case !slices.ContainsFunc(held, func(digest []byte) bool { return bytes.Equal(digest, f.Digest()) }):
+			out.ID, out.Sealed = f.id, f.Sealed
+			return out, nil
+		case !bytes.Contains(taken, f.takenLine()):
+			taken = append(taken, f.takenLine()...)
+			if err := disk.WriteFile(filepath.Join(data, takenFile), taken); err != nil {
+				return out, err
+			}
+		}
+	}
+	return out, nil
 }
 
-func (m *machineFiles) isTaken(own backup.MachineFile) bool {
-	digest, _ := os.ReadFile(filepath.Join(m.node.Config.DataDir, takenFile))
-	return bytes.Equal(digest, own.Digest())
+// memberFile is the machine's file of a member.
+type memberFile struct {
+	backup.MachineFile
+	id     string
+	isHere bool // it is of the issuer's machine, so another must hold it
+}
+
+func (f memberFile) takenLine() []byte { return fmt.Appendf(nil, "%x\n", f.Digest()) }
+
+// files returns the issuer's own file, and then those that members have handed in.
+func (m *machineFiles) files() []memberFile {
+	c := m.node.Config
+	all := []memberFile{{backup.OwnMachineFile(c.Dir), c.ID, true}}
+	for _, n := range m.node.Live().Members() {
+		f := backup.HeldMachineFile(c.DataDir, n.ID)
+		all = append(all, memberFile{f, n.ID, f.Has(isHere)})
+	}
+	return slices.DeleteFunc(all, func(f memberFile) bool { return f.Sealed == nil })
+}
+
+func (m *machineFiles) taken() []byte {
+	digests, _ := os.ReadFile(filepath.Join(m.node.Config.DataDir, takenFile)) // the next calls confirm them again
+	return digests
 }
 
 // addReport adds to the details of a status each machine of the roster of which no other machine holds the present keys.
 func (m *machineFiles) addReport(detail map[string]string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	c, roster := m.node.Config, m.node.Live()
-	ward := nodeconfig.WardOf(c.Dir)
-	var files []backup.MachineFile
-	if own := backup.OwnMachineFile(c.Dir); m.isTaken(own) {
-		files = append(files, own)
-	}
-	for _, n := range roster.Members() {
-		files = append(files, backup.HeldMachineFile(c.DataDir, n.ID))
-	}
+	roster, ward, taken := m.node.Live(), nodeconfig.WardOf(m.node.Config.Dir), m.taken()
+	files := slices.DeleteFunc(m.files(), func(f memberFile) bool { return f.isHere && !bytes.Contains(taken, f.takenLine()) })
 	var report health.Machines
 	for _, machine := range founding.MachinesNow(ward, roster) {
 		isLacking := func(n config.Member) bool {
-			return !slices.ContainsFunc(files, func(f backup.MachineFile) bool { return f.Has(keyLinesOf(n, roster)) })
+			return !slices.ContainsFunc(files, func(f memberFile) bool { return f.Has(keyLinesOf(n, roster)) })
 		}
 		if slices.ContainsFunc(machine.Nodes, isLacking) {
 			report.Unprotected = append(report.Unprotected, describeUnprotected(machine, ward))

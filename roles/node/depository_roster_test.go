@@ -41,7 +41,7 @@ func TestDepositsAreFoundAtAVerifierThatHasMoved(t *testing.T) {
 		all["gateway/gw-1"].Renew.Address = issuerAt.Addr().String()
 	}}).Written
 	gateway := wardtest.Open(t, w, "gw-1")
-	serveDeposits(t, wardtest.Open(t, w, "op-1"), issuerAt, wire.Deposits{Machine: gateway.Machine()})
+	serveDeposits(t, wardtest.Open(t, w, "op-1"), issuerAt, wire.Deposits{Machine: gateway.Machine})
 	serveDeposits(t, wardtest.Open(t, w, "v1"), movedTo, wire.Deposits{Machine: "there", Series: 5})
 
 	own := gateway.Depository()

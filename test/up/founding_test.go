@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -35,8 +36,9 @@ var (
 
 // party is one machine of a founding. It has a folder of its own, and runs one command at a time.
 type party struct {
-	t   *testing.T
-	dir string
+	t       *testing.T
+	dir     string
+	network string // the process whose network namespace it has
 
 	keyboard io.Writer
 	screen   *testkit.Log
@@ -45,16 +47,23 @@ type party struct {
 	err      error // of the command, once it has ended
 }
 
-// newParty returns a machine with a copy of deploy/study.yaml that has no proofs.
-func newParty(t *testing.T) *party {
-	p := &party{t: t, dir: testkit.PrivateDir(t)}
+// newParty returns a machine at 10.77.0.host on the bridge hub, with a copy of deploy/study.yaml that has no proofs.
+func newParty(t *testing.T, host int) *party {
+	keeper := exec.CommandContext(t.Context(), "cat")
+	keeper.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
+	_, err := keeper.StdinPipe()
+	must.OK(t, errors.Join(err, keeper.Start()))
+	t.Cleanup(func() { _ = keeper.Wait() })
+	p := &party{t: t, dir: testkit.PrivateDir(t), network: strconv.Itoa(keeper.Process.Pid)}
+	must.OK(t, exec.CommandContext(t.Context(), "sh", "-ec", `ip link add to$1 type veth peer name eth0 netns $2; ip link set to$1 master hub up
+		nsenter -t $2 -n sh -ec "ip link set lo up; ip address add 10.77.0.$1/24 dev eth0; ip link set eth0 up"`, "sh", strconv.Itoa(host), p.network).Run())
 	study := hospitalHosts.Replace(string(testkit.Read(t, "../../deploy/study.yaml")))
 	testkit.Write(t, filepath.Join(p.dir, "study.yaml"), strings.Replace(study, "proofs: auto", "proofs: manual", 1))
 	return p
 }
 
 func (p *party) command(line string) *exec.Cmd {
-	cmd := exec.CommandContext(p.t.Context(), harness.Binary, strings.Fields(line)[1:]...)
+	cmd := exec.CommandContext(p.t.Context(), "nsenter", append([]string{"-t", p.network, "-n", harness.Binary}, strings.Fields(line)[1:]...)...)
 	cmd.Dir, cmd.Env = p.dir, append(os.Environ(), "HOME="+p.dir)
 	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGINT) }, testkit.Patience
 	return cmd
@@ -157,11 +166,12 @@ func outputsOfFounding(t *testing.T) (tokens, question string) {
 func TestThreeHospitalsFoundAStudy(t *testing.T) {
 	t.Parallel()
 	testkit.NeedProgram(t, "ip")
+	testkit.NeedProgram(t, "nsenter")
 	if !testkit.Inside(t, syscall.CLONE_NEWNET) {
 		return
 	}
-	must.OK(t, exec.CommandContext(t.Context(), "sh", "-ec", "ip link set lo up; ip address add 10.77.0.1/24 dev lo").Run())
-	a, b, c, researcher := newParty(t), newParty(t), newParty(t), newParty(t)
+	must.OK(t, exec.CommandContext(t.Context(), "sh", "-ec", "ip link add hub type bridge; ip link set hub up").Run())
+	a, b, c, researcher := newParty(t, 1), newParty(t, 2), newParty(t, 3), newParty(t, 4)
 	want, random := map[string]int64{}, rand.New(rand.NewPCG(1, 2))
 	for i, hospital := range []*party{a, b, c} {
 		for n := 1; n <= 4; n++ {

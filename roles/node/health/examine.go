@@ -23,7 +23,6 @@ func Examine(ctx context.Context, n *node.Node, r Roster) *Cluster {
 		return n.Dialer.Server(id).Status(ctx)
 	})
 	c.Issuer, c.Backup = c.AskIssuer(ctx, n)
-	c.Machines = askMachines(ctx, n)
 	c.examineRecordings(ctx, n, r)
 	c.examinePatients(ctx, n, r)
 	return c

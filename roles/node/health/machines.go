@@ -3,19 +3,22 @@ package health
 import (
 	"context"
 	"encoding/json"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/nodeconfig"
 )
 
 // Machines says whose keys would die with their disk. Its methods accept nil, which is that of a ward, of a cluster
-// without an issuer, and of any caller but an operator.
+// without an issuer or on one computer, and of any caller but an operator.
 type Machines struct {
 	Unprotected []UnprotectedMachine `json:"unprotected,omitempty"`
-	Unknown     string        `json:"unknown,omitempty"` // why the issuer has not said
+	Unknown     string               `json:"unknown,omitempty"` // why the issuer has not said
 }
 
 // UnprotectedMachine is a machine of which no other holds the present keys.
@@ -33,22 +36,39 @@ func (m Machines) AddTo(detail map[string]string) {
 	detail[machinesKey] = string(text)
 }
 
-// askMachines returns the issuer's report on the machines' files.
-func askMachines(ctx context.Context, n *node.Node) *Machines {
-	if n.Config.Role != config.RoleOperator || !n.Config.Renew.On() || len(n.Cluster.SharedComputer) > 0 {
-		return nil
+// askHolder asks the issuer of an operator what it holds of the other machines, unless the cluster needs no backup at all.
+func (c *Cluster) askHolder(ctx context.Context, n *node.Node, issuer string) {
+	isFounded := c.wardDir != "" && nodeconfig.IsFounded(filepath.Dir(c.wardDir))
+	if !n.Config.Renew.On() || !c.needsBackup() && (!isFounded || c.isOnOneComputer()) {
+		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	s, err := n.Issuer().Status(ctx)
+	if err == nil {
+		c.noteHeld(issuer, backup.ReportIn(s.Detail))
+	}
+	if len(c.shared) > 0 {
+		return
+	}
+	c.Machines = &Machines{}
 	if err != nil {
-		return &Machines{Unknown: "the issuer of " + n.Config.Renew.Issuer + " does not answer"}
+		c.Machines.Unknown = "the issuer of " + n.Config.Renew.Issuer + " does not answer"
+	} else if json.Unmarshal([]byte(s.Detail[machinesKey]), c.Machines) != nil {
+		c.Machines.Unknown = "the issuer of " + n.Config.Renew.Issuer + " needs an update"
 	}
-	var m Machines
-	if err := json.Unmarshal([]byte(s.Detail[machinesKey]), &m); err != nil {
-		return &Machines{Unknown: "the issuer of " + n.Config.Renew.Issuer + " needs an update"}
+}
+
+// backupCommandOf returns the command that protects the machine of a node.
+func (m *Machines) backupCommandOf(path string) string {
+	if m != nil {
+		for _, u := range m.Unprotected {
+			if slices.Contains(u.Nodes, path) {
+				return cli.Printable(u.Remedy)
+			}
+		}
 	}
-	return &m
+	return "sudo statnet backup FILE"
 }
 
 func (u UnprotectedMachine) hasOnlyQueriers() bool {

@@ -84,15 +84,11 @@ func (c *Cluster) examineRecordings(ctx context.Context, n *node.Node, r Roster)
 		return
 	}
 	issuer := config.RoleOperator + "/" + n.Config.Renew.Issuer
-	switch {
-	case c.Issuer != nil && c.Issuer.Health != unreachable:
+	if c.Issuer != nil && c.Issuer.Health != unreachable {
 		c.noteHeld(issuer, c.Issuer.backup)
-	case c.Issuer == nil && n.Config.Renew.On() && c.needsBackup():
-		ctx, cancel := context.WithTimeout(ctx, pollTimeout)
-		defer cancel()
-		if s, err := n.Issuer().Status(ctx); err == nil {
-			c.noteHeld(issuer, backup.ReportIn(s.Detail))
-		}
+	}
+	if c.Issuer == nil || len(c.shared) == 0 { // a ward's issuer has said all
+		c.askHolder(ctx, n, issuer)
 	}
 	c.judgeRecordings(issuer, time.Now())
 }
@@ -179,7 +175,7 @@ const awaitDeposit = "wait a minute; if nothing changes, " + gatewayLog
 func (c *Cluster) exposure(g Node, holder, issuer string, now time.Time) (cause, remedy string) {
 	id, state := g.ID(), g.protection.State
 	r, hasAnswered := c.held[holder]
-	newest, backUp := r.Deposits[id], "on the machine of "+id+": sudo statnet backup FILE"
+	newest, backUp := r.Deposits[id], "on the machine of "+id+": "+c.Machines.backupCommandOf(g.Path)
 	isWardWithoutBackup := len(c.shared) > 0 && holder == issuer && hasAnswered && r.Dir == ""
 	switch {
 	case !g.Running() && newest.IsZero():

@@ -73,7 +73,7 @@ func (h *Holder) Deposits(ctx context.Context) (out wire.Deposits, err error) {
 		_, isBad := h.findings.of(own).firstBad(held)
 		out = wire.Deposits{Series: held.Series, Count: held.Count, HasGap: isBad}
 		if h.Folder().IsInDataDir {
-			out.Machine = h.node.Machine()
+			out.Machine = h.node.Machine
 		}
 		return explainToGateway(err)
 	})

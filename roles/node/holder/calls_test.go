@@ -88,7 +88,7 @@ func TestAHolderInADataDirectoryReportsToOperatorsAlone(t *testing.T) {
 	must.Equal(t, reportFor("gw-1").Dir, "")
 	held, err := o.client.Deposits(t.Context())
 	must.OK(t, err)
-	must.Equal(t, held, wire.Deposits{Series: 5, Count: 2, Machine: o.node.Machine()})
+	must.Equal(t, held, wire.Deposits{Series: 5, Count: 2, Machine: o.node.Machine})
 }
 
 func TestDepositsLeaveRoomForAVerifier(t *testing.T) {
