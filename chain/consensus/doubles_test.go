@@ -24,6 +24,7 @@ type peers struct {
 type liar struct {
 	hides   func(peer string) bool // it shows no leaves to these
 	approve func(body []byte, honest func() ([]byte, error)) ([]byte, error)
+	meet    func(honest func() ([]byte, error)) ([]byte, error)
 	leaves  func(good [][]byte) [][]byte
 	root    func(good []byte) []byte
 }
@@ -73,6 +74,16 @@ func (p peers) PushNote(ctx context.Context, id string, note []byte) error {
 
 func (p peers) ClaimTime(ctx context.Context, id string, previous uint64) ([]byte, error) {
 	return at(p.h, id, func(n *Node) ([]byte, error) { return n.Claim(ctx, previous) })
+}
+
+func (p peers) Meet(ctx context.Context, id string, standing []byte) ([]byte, error) {
+	honest := func() ([]byte, error) {
+		return at(p.h, id, func(n *Node) ([]byte, error) { return n.Meet(ctx, standing) })
+	}
+	if lie := p.h.lies[id].meet; lie != nil {
+		return lie(honest)
+	}
+	return honest()
 }
 
 func (p peers) FetchLeaves(_ context.Context, id string, from uint64, max int) ([][]byte, error) {

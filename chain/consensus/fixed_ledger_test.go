@@ -26,8 +26,11 @@ func still(t *testing.T, l *fsmtest.Ledger) *Node {
 	must.OK(t, err)
 	now := func() time.Time { return time.UnixMilli(int64(l.NowMS)) }
 	cfg := Config{ID: "v1", Dir: t.TempDir(), Cluster: l.Cluster, RecordKey: fsmtest.Signer("verifier/v1"), Peers: told{}, Now: now, KeepBlobs: DefaultRetention}
-	return &Node{cfg: cfg, newState: ledger.RealState, log: slog.New(slog.DiscardHandler), lines: map[string][]heldLine{}, outdated: map[string]bool{},
+	n := &Node{cfg: cfg, newState: ledger.RealState, log: slog.New(slog.DiscardHandler), lines: map[string][]heldLine{}, outdated: map[string]bool{},
 		replica: ledger.Replica{Origin: origin, Genesis: fsm.FirstRoster(g), Ledger: ledgertest.Stored(t, l)}}
+	n.incarnations.Store(&incarnations{})
+	n.confirmed.Store(true)
+	return n
 }
 
 // stillWithFiles is like still, but adds an empty Raft log, snapshot store and

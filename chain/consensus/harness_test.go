@@ -235,7 +235,7 @@ func (h *harness) start(ids ...string) {
 		h.mu.Unlock()
 		go func() {
 			defer close(m.done)
-			for m.err = n.Run(ctx); errors.Is(m.err, ErrUpgraded); m.err = n.Run(ctx) {
+			for m.err = n.Run(ctx); errors.Is(m.err, ErrUpgraded) || errors.Is(m.err, ErrReturnAgain); m.err = n.Run(ctx) {
 				if m.err = ctx.Err(); m.err != nil {
 					m.err = nil
 					return

@@ -133,6 +133,7 @@ func (u *updating) takes(id string, signs bool, entries ...func(*Node) []byte) u
 	knows := u.hasNew(id)
 	u.knows.Store(id, false)
 	n := u.open(id)
+	n.confirmed.Store(true)
 	u.knows.Store(id, knows)
 	last, err := n.store.LastIndex()
 	for i, make := range entries {

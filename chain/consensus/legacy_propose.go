@@ -28,6 +28,9 @@ const maxStaged = 16
 // A body with size 0 asks what the verifier signed last. The result is then the
 // body that it would propose itself.
 func (n *Node) Approve(ctx context.Context, from string, body []byte) ([]byte, error) {
+	if n.abstains() { // it does not know what it has signed
+		return nil, errAbstains
+	}
 	var b record.RosterBody
 	if err := record.DecodeStrict(body, &b); err != nil {
 		return nil, fmt.Errorf("approve upgrade: %w", err)

@@ -59,7 +59,32 @@ func (n *Node) fetchRoot(ctx context.Context, id string, size uint64) (root merk
 }
 
 // others returns the other verifiers of the newest roster, in its order.
-func (n *Node) others() []record.GenesisVerifier { return n.othersOf(n.replica.NewestRoster()) }
+func (n *Node) others() []record.GenesisVerifier {
+	_, newest := n.presentRosters()
+	return n.othersOf(newest)
+}
+
+// rosters returns the lists of verifiers of the ledger, or [Config.Rosters] while those are newer.
+func (n *Node) rosters() []fsm.Roster {
+	n.replica.RLock()
+	defer n.replica.RUnlock()
+	own, read := n.replica.Rosters(), n.cfg.Rosters
+	if len(own) < len(read) || len(own) == len(read) && own[len(own)-1].From == fsm.Pending {
+		return read
+	}
+	return own
+}
+
+// presentRosters returns the list of [Node.rosters] that is in force, and the newest. They differ
+// while one is pending.
+func (n *Node) presentRosters() (active, newest fsm.Roster) {
+	for _, newest = range n.rosters() {
+		if newest.From != fsm.Pending {
+			active = newest
+		}
+	}
+	return active, newest
+}
 
 func (n *Node) othersOf(list fsm.Roster) []record.GenesisVerifier {
 	return slices.DeleteFunc(slices.Clone(list.Verifiers), func(v record.GenesisVerifier) bool { return v.ID == n.cfg.ID })

@@ -77,7 +77,7 @@ func lacksNewest(msg string, args []any) bool {
 }
 
 // ordinaryErrors are the texts of errors that Raft logs during a clean start, stop or restore.
-var ordinaryErrors = []string{"use of closed network connection", "transport shutdown", errFetching.Error(), raft.ErrNothingNewToSnapshot.Error()}
+var ordinaryErrors = []string{"use of closed network connection", "transport shutdown", errFetching.Error(), errAbstains.Error(), raft.ErrNothingNewToSnapshot.Error()}
 
 // mayWarn reports whether a message deserves the warning level. Messages of a
 // clean start, stop or restore do not, nor do repeats about the same peer

@@ -29,7 +29,7 @@ type RepairReport struct {
 
 // ErrIrreparable reports damage to the record of this verifier's votes or
 // signatures, which no peer can restore. Without it the verifier could vote or
-// sign twice, so its id must not be used again.
+// sign twice, so it must return from its backup file or be replaced.
 var ErrIrreparable = errors.New("cannot be repaired: no peer can restore this verifier's votes and signatures")
 
 // ErrUnused reports a data directory in which no verifier has run.
@@ -149,26 +149,31 @@ func (r *repairer) repairBlobs(ctx context.Context, n *Node) error {
 	if err != nil {
 		return err
 	}
+	return n.fetchMissingBlobs(ctx, wanted, r.done)
+}
+
+// fetchMissingBlobs fetches the wanted blobs and those that retention requires, unless they are stored.
+func (n *Node) fetchMissingBlobs(ctx context.Context, wanted map[blob.Digest]bool, done *RepairReport) error {
 	if err := n.forEachRetainedBlob(n.LedgerTime(), func(d blob.Digest) { wanted[d] = true }); err != nil {
 		return err
 	}
 	for d := range wanted {
-		if _, here := n.blobs.Has(d); here {
+		if _, here := n.blobs.Has(d); here || ctx.Err() != nil {
 			continue
 		}
 		switch err := n.fetchBlob(ctx, d); {
 		case err == nil:
-			r.done.Fetched++
+			done.Fetched++
 		case errors.Is(err, ErrNoPeer):
-			r.done.Awaited = append(r.done.Awaited, fmt.Sprintf("%x", d))
+			done.Awaited = append(done.Awaited, fmt.Sprintf("%x", d))
 		case !errors.Is(err, blob.ErrNotFound):
 			return err
 		case n.blobs.WasDamaged(d):
-			r.done.Lost = append(r.done.Lost, fmt.Sprintf("%x", d))
+			done.Lost = append(done.Lost, fmt.Sprintf("%x", d))
 		}
 	}
-	slices.Sort(r.done.Lost)
-	slices.Sort(r.done.Awaited)
+	slices.Sort(done.Lost)
+	slices.Sort(done.Awaited)
 	return ctx.Err()
 }
 

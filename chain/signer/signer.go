@@ -18,7 +18,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 
@@ -67,24 +66,22 @@ type Signer struct {
 	err  error // sticky
 }
 
-// Create writes an empty journal. It is for the first start of a new identity
-// only: an identity that has lost its journal must never sign again.
+// Create writes an empty journal, whole or not at all. It is for the first start of a new identity,
+// and for a verifier that returns under the rules of package consensus.
 func Create(path string, id Identity) error {
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
-	if err != nil {
+	if _, err := os.Lstat(path); err == nil {
+		return fmt.Errorf("create signer journal %s: %w", path, os.ErrExist)
+	}
+	if err := disk.WriteFile(path, encodeHeader(id)); err != nil {
 		return fmt.Errorf("create signer journal: %w", err)
 	}
-	_, err = f.Write(encodeHeader(id))
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return fmt.Errorf("create signer journal %s: %w", path, err)
-	}
-	return disk.SyncDir(filepath.Dir(path))
+	return nil
 }
 
 // Open reads the end of the journal and checks its last entry against the ledger.
 // rootAt must return the root of the ledger's first size leaves. A torn last
 // write is truncated only if the entry before it matches the ledger. Any other
-// damage is a [*disk.DamageError], and this identity must never sign again.
+// damage is a [*disk.DamageError], and nothing may be signed from this directory again.
 func Open(path string, id Identity, key ed25519.PrivateKey, rootAt func(size uint64) (merkle.Hash, error)) (*Signer, error) {
 	if !id.Cosigner.Key.Equal(key.Public()) {
 		return nil, fmt.Errorf("open signer journal %s: the key is not the roster's cosign key of %s", path, id.Cosigner.ID)

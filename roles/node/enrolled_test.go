@@ -78,18 +78,20 @@ func TestExplainSaysWhatToDo(t *testing.T) {
 		{"data directory in use", "server", fmt.Errorf("open vault: %w", disk.ErrLocked), cli.Usage, "end the other statnet process"},
 		{"another command of the same doctor", "querier", fmt.Errorf("open: %w", disk.ErrLocked), cli.Unavailable, "when the other one has ended"},
 		{"data directory not writable", "gateway", fmt.Errorf("open: %w", os.ErrPermission), cli.Usage, "ls -ld data"},
-		{"wiped verifier", "verifier", fmt.Errorf("open: %w", chain.ErrInstance), cli.Usage, "under a new id"},
+		{"wiped verifier", "verifier", fmt.Errorf("open: %w", chain.ErrInstance), cli.Usage, "statnet restore a.age"},
+		{"former disk", "verifier", fmt.Errorf("open: %w", chain.ErrSuperseded), cli.Refused, "run it on the disk to which it was restored"},
 		{"damaged copy of a reader", "querier", disk.Damaged("data/ledger.db", "page 0"), cli.Unexpected, "start it again"},
 		{"damaged file of a verifier", "verifier", disk.Damaged("data/ledger.db", "page 0"), cli.Unexpected, "statnet verifier repair"},
 		{"damaged copy of a verifier's commands", "verifier", disk.Damaged("data/commands.db", "page 0"), cli.Unexpected, "start it again"},
 		{"damaged file that is no copy", "server", disk.Damaged("data/server.db", "page 0"), cli.Unexpected, "a new collective key"},
 		{"damaged store", "gateway", disk.Damaged("data/gateway.db", "page 0"), cli.Unexpected, "fetches its deposits"},
-		{"damaged votes", "verifier", disk.Damaged("data/raft.db", "page 0"), cli.Unexpected, "--replaces a"},
-		{"diverged verifier", "verifier", fmt.Errorf("open: %w", chain.ErrDiverged), cli.Unexpected, "--replaces a"},
+		{"damaged votes", "verifier", disk.Damaged("data/raft.db", "page 0"), cli.Unexpected, "statnet restore a.age"},
+		{"diverged verifier", "verifier", fmt.Errorf("open: %w", chain.ErrDiverged), cli.Unexpected, "statnet restore a.age"},
 		{"explained already", "server", &cli.Error{Code: cli.Unavailable, Next: "wait"}, cli.Unavailable, "wait"},
 		{"anything else", "server", errors.New("x"), cli.Unexpected, ""},
 	} {
-		n := &node.Node{Config: &config.Node{Role: tt.role, ID: "a", DataDir: "data", File: "node.yaml"}}
+		four := &config.Cluster{Verifiers: make([]config.Verifier, 4), Ledger: config.DefaultQuorum(4)}
+		n := &node.Node{Config: &config.Node{Role: tt.role, ID: "a", DataDir: "data", File: "node.yaml"}, Cluster: four}
 		err := n.Explain(tt.err)
 		var e *cli.Error
 		next := ""

@@ -39,7 +39,7 @@ func (n *Node) Explain(err error) error {
 	case errors.Is(err, fsm.ErrNewer):
 		return &cli.Error{Code: cli.Usage, What: "this build of statnet is too old for the ledger", Cause: err.Error(), Err: err,
 			Next: "install the newest statnet on this machine"}
-	case errors.As(err, new(*disk.DamageError)), errors.Is(err, chain.ErrDiverged):
+	case errors.As(err, new(*disk.DamageError)), errors.Is(err, chain.ErrDiverged), errors.Is(err, chain.ErrSuperseded):
 		return n.explainFiles(what, err)
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.EROFS), errors.Is(err, syscall.ENOSPC):
 		return &cli.Error{Code: cli.Usage, What: what + ": its data directory cannot be written", Cause: err.Error(), Err: err,
@@ -53,13 +53,27 @@ func (n *Node) ExplainEnd(err error) error {
 	return n.explainFiles(n.Config.Path()+" has stopped", err)
 }
 
-// explainFiles explains damage and divergence, and returns other errors unchanged.
+// explainFiles explains damage, divergence and what forbids a return, and returns other errors unchanged.
 func (n *Node) explainFiles(what string, err error) error {
 	if damage, ok := errors.AsType[*disk.DamageError](err); ok {
 		return &cli.Error{Code: cli.Unexpected, What: what + ": a file is damaged", Cause: err.Error(), Err: err, Next: n.Remedies().ForDamage(damage.File)}
 	}
 	if errors.Is(err, chain.ErrDiverged) && n.Config.Role == config.RoleVerifier {
 		return &cli.Error{Code: cli.Unexpected, What: what + ": its files contradict the cluster's ledger", Cause: err.Error(), Err: err, Next: n.Remedies().ForLostVerifier()}
+	}
+	refuse := func(why, next string) error {
+		return &cli.Error{Code: cli.Refused, What: what + ": " + why, Cause: err.Error(), Err: err, Next: next}
+	}
+	switch {
+	case errors.Is(err, chain.ErrSuperseded):
+		return refuse("this is its former disk, which signs nothing more", "run it on the disk to which it was restored. If that is lost too, "+n.Remedies().returnSteps())
+	case errors.Is(err, chain.ErrNoReturn):
+		return refuse("it cannot return from its backup file", "start it on its former disk, if that still works. Otherwise the ledger cannot go on: found a new cluster, with three or more verifiers")
+	case errors.Is(err, chain.ErrRotatedKey):
+		return refuse("its backup file is too old", "restore a file that was made after the change of the key, or put that key into "+
+			cli.QuotePath(n.Config.Dir)+" and name it under keys.next_cosign_key_files in "+n.Config.File+". Without the key, "+n.Remedies().replacement())
+	case errors.Is(err, chain.ErrDeparted):
+		return refuse("it has been removed, and cannot return", "enrol this machine under a new id; on the operator's machine: sudo statnet token create --role verifier --id NEW --host HOST")
 	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"statnet/chain"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/nodeconfig"
@@ -94,6 +95,9 @@ func (r Remedies) ForRepairWithoutPeers() string {
 func (r Remedies) ForLostVerifier() string {
 	const meanwhile = "the other verifiers carry on meanwhile, unless too few are left. "
 	ward := r.restorableWard()
+	if r.mayReturn() {
+		return meanwhile + "Keep the old files as evidence: " + r.returnSteps()
+	}
 	if ward == "" {
 		return meanwhile + "Keep " + r.Node.DataDir + " as evidence, and " + r.replacement()
 	}
@@ -123,6 +127,9 @@ func (r Remedies) ForIdentity() string {
 // fromEarlierBackup returns the remedy for a loss that a new backup would have too.
 func (r Remedies) fromEarlierBackup() string {
 	ward := r.restorableWard()
+	if r.mayReturn() {
+		return r.returnSteps()
+	}
 	if ward == "" && r.Node.Role == config.RoleVerifier {
 		return r.replacement()
 	}
@@ -138,6 +145,27 @@ func (r Remedies) fromEarlierBackup() string {
 	default:
 		return "restore this computer from its backup: " + restoreSteps(ward, cli.QuotePath(dir)) + otherwise
 	}
+}
+
+// mayReturn reports whether the node is a verifier that can return from its backup file.
+func (r Remedies) mayReturn() bool {
+	ward := nodeconfig.WardOf(r.Node.Dir)
+	isOfWard := ward != "" && !nodeconfig.IsFounded(ward)
+	isTooSmall := r.Roster != nil && !chain.AllowsReturn(r.Roster.N(), r.Roster.F(), r.Roster.Q())
+	return r.Node.Role == config.RoleVerifier && !isOfWard && !isTooSmall
+}
+
+// returnSteps says how a verifier returns from its backup file.
+func (r Remedies) returnSteps() string {
+	old, restore := cli.QuotePath(r.Node.Dir), "statnet restore "+r.Node.ID+".age, with sudo for a service"
+	if !strings.HasPrefix(r.Node.DataDir, r.Node.Dir+string(filepath.Separator)) {
+		old += " and " + cli.QuotePath(r.Node.DataDir)
+	}
+	if ward := nodeconfig.WardOf(r.Node.Dir); ward != "" {
+		restore = nodeconfig.UpWith(ward, "--restore FILE")
+	}
+	return "stop it, move " + old + " away, and restore it from its machine's file while all other verifiers run: " + restore +
+		". Only without that file or its passphrase, " + r.replacement()
 }
 
 // replacement says how another node takes this one's place.

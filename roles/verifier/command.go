@@ -22,7 +22,7 @@ func Command() *cobra.Command {
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			err := runOnce(cmd)
-			for errors.Is(err, consensus.ErrUpgraded) { // an upgrade takes effect when the files are reopened
+			for errors.Is(err, consensus.ErrUpgraded) || errors.Is(err, consensus.ErrReturnAgain) { // both need the files reopened
 				err = runOnce(cmd)
 			}
 			return err
@@ -66,6 +66,9 @@ func runOnce(cmd *cobra.Command) error {
 	err = v.Run(cmd.Context())
 	if errors.Is(err, consensus.ErrUpgraded) {
 		n.Log.Info("ledger upgraded to a new protocol version; reopening the verifier's files", "rules", fsm.Version)
+	}
+	if errors.Is(err, consensus.ErrReturnAgain) {
+		n.Log.Info(consensus.ErrReturnAgain.Error())
 	}
 	return n.ExplainEnd(err)
 }

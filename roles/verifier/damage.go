@@ -1,6 +1,7 @@
 package verifier
 
 import (
+	"statnet/chain/consensus"
 	"statnet/chain/record"
 	"statnet/chain/samples"
 )
@@ -15,6 +16,20 @@ type indexSigner struct {
 // Sign implements [record.Signer].
 func (s indexSigner) Sign(msg []byte) ([]byte, error) {
 	if err := s.index.Damage(); err != nil {
+		return nil, err
+	}
+	return s.Signer.Sign(msg)
+}
+
+// confirmedSigner signs nothing while [consensus.Node.MaySign] forbids it.
+type confirmedSigner struct {
+	record.Signer
+	ledger *consensus.Node
+}
+
+// Sign implements [record.Signer].
+func (s confirmedSigner) Sign(msg []byte) ([]byte, error) {
+	if err := s.ledger.MaySign(); err != nil {
 		return nil, err
 	}
 	return s.Signer.Sign(msg)

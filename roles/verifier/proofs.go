@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"runtime"
 	"sync"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/keys"
 	"statnet/chain/record"
 	"statnet/crypto/zk"
+	"statnet/roles/node/clock"
 )
 
 // Checker verifies zero-knowledge proofs. *proofkeys.Store implements it.
@@ -143,4 +145,37 @@ func (v *Verifier) loadKeyMaterial(ctx context.Context, generation uint64) (*key
 	defer v.proofQueue.mu.Unlock()
 	v.proofQueue.generations[generation] = m
 	return m, nil
+}
+
+// Pauses between two attempts to fetch the proving keys. Each is twice the previous one.
+const (
+	firstKeysPause = 2 * time.Second
+	maxKeysPause   = 10 * time.Minute
+)
+
+// keepProofKeys fetches all files of the proof keys in force, until ctx is done. A verifier proves
+// nothing, but a gateway or server that lacks its proving keys can get them only from a verifier.
+func (v *Verifier) keepProofKeys(ctx context.Context) error {
+	var whole record.Hash // the manifest whose files are here
+	for pause := firstKeysPause; ; {
+		var manifest record.Hash
+		err := v.Ledger.Until(ctx, func(s *fsm.State) bool {
+			manifest = s.Manifest()
+			return s.Proofs() && manifest != whole
+		})
+		if err != nil {
+			return nil // cancelled or halted; the ledger reports that
+		}
+		if err = v.fetchKeys(ctx, manifest); err == nil {
+			whole, pause = manifest, firstKeysPause
+			continue
+		}
+		if ctx.Err() == nil && pause > firstKeysPause { // its peers may only have been starting
+			v.Log.Warn("this verifier lacks proving keys, which other nodes may ask it for", "err", err, "again_in", pause)
+		}
+		if !clock.Sleep(ctx, pause) {
+			return nil
+		}
+		pause = min(2*pause, maxKeysPause)
+	}
 }

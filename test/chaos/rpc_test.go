@@ -23,7 +23,7 @@ import (
 // Request and Reply serve every method: net/rpc wants exported names.
 type Request struct {
 	Method   string
-	Leaf     []byte // Submit, Forward: a leaf; PushNote: a note; PutBlob: a blob behind its digest; GetBlob: a digest
+	Leaf     []byte // Submit, Forward: a leaf; PushNote: a note; Meet: a standing; PutBlob: a blob behind its digest; GetBlob: a digest
 	From, To uint64
 	Max      int
 	Wait     time.Duration // deadline
@@ -76,6 +76,8 @@ func (a *API) answer(ctx context.Context, q Request, r *Reply) (err error) {
 		r.Index, err = n.Lead(ctx, q.Leaf)
 	case "PushNote":
 		err = n.AcceptNote(ctx, q.Leaf)
+	case "Meet":
+		r.Data, err = n.Meet(ctx, q.Leaf)
 	case "ClaimTime":
 		r.Data, err = n.Claim(ctx, q.From)
 	case "Entries":
@@ -242,6 +244,12 @@ func (p *peers) PushNote(ctx context.Context, id string, data []byte) error {
 // ClaimTime implements consensus.Peers.
 func (p *peers) ClaimTime(ctx context.Context, id string, previous uint64) ([]byte, error) {
 	r, err := p.call(ctx, id, "ClaimTime", Request{From: previous})
+	return r.Data, err
+}
+
+// Meet implements consensus.Peers.
+func (p *peers) Meet(ctx context.Context, id string, standing []byte) ([]byte, error) {
+	r, err := p.call(ctx, id, "Meet", Request{Leaf: standing})
 	return r.Data, err
 }
 

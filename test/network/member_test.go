@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"statnet/chain/consensus"
 	"statnet/config"
 	"statnet/lab/cheat/double"
 	"statnet/roles/gateway"
@@ -63,7 +64,13 @@ func (n *Net) start(ctx context.Context, m *member) error {
 	m.mu.Unlock()
 	go func() {
 		defer close(r.done)
-		r.err = errors.Join(m.run(life, opened, sync.OnceFunc(func() { close(ready) })), opened.Close())
+		announce := sync.OnceFunc(func() { close(ready) })
+		r.err = errors.Join(m.run(life, opened, announce), opened.Close())
+		for errors.Is(r.err, consensus.ErrReturnAgain) { // as the verifier's command does
+			if opened, r.err = n.open(life, m, 0); r.err == nil {
+				r.err = errors.Join(m.run(life, opened, announce), opened.Close())
+			}
+		}
 	}()
 	select {
 	case <-ready:
