@@ -1,4 +1,4 @@
-// Package chaos injects faults into a ledger of real processes: crashes, stops,
+// Package chaos injects faults into a ledger of real processes: crashes, stops, lost disks,
 // partitions, delays, full disks and failing system calls.
 //
 //	test ── spec.json ──▶ node (this binary again) ── consensus.Open, Node.Run

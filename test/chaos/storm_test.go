@@ -3,14 +3,22 @@
 package chaos
 
 import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/test/level"
+	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 // writers send the records that they are given until each is acknowledged.
@@ -121,6 +129,77 @@ func TestStorm(t *testing.T) {
 	c.check(acked)
 	r, _ := c.agree()
 	t.Logf("%d rounds: %d records acknowledged, %d leaves, 0 lost or moved", rounds, len(acked), r.Status.Size)
+}
+
+// TestStormWithLostDisks takes a verifier's disk in each round, while eight writers wait. The seed
+// chooses the victim, and whom SIGKILL hits at which stage of its return. The former disk is then
+// started, and must end without a signature.
+func TestStormWithLostDisks(t *testing.T) {
+	parallel(t)
+	seeds, rounds := uint64(2), 2
+	if level.Long {
+		seeds, rounds = 8, 4
+	}
+	for seed := range seeds {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			o, chance := three, rand.New(rand.NewPCG(seed, 0))
+			o.Verifiers += int(seed % 2)
+			c := newCluster(t, o)
+			c.start()
+			w := c.write(8)
+			for range rounds {
+				goal := w.count() + 20 + chance.IntN(100)
+				w.more(200)
+				c.eventually("progress", func() bool { return w.count() >= goal })
+				victim := []string{c.leader(), c.ids[chance.IntN(len(c.ids))]}[chance.IntN(2)]
+				dir, former := c.specs[victim].Dir, c.loseDisk(victim)
+				w.more(100)
+				c.start(victim)
+				c.awaitStage(victim, 1+chance.IntN(4))
+				hit := [][]string{{victim}, c.ids, c.others(victim)[:1]}[chance.IntN(3)]
+				c.kill(hit...)
+				c.start(hit...)
+				c.awaitStage(victim, 5)
+
+				c.kill(victim)
+				c.specs[victim].Dir = former
+				journal := testkit.Read(t, former, "signer.journal")
+				c.spawn(victim)
+				c.gone(victim)
+				must.Contains(t, c.log(victim), chain.ErrSuperseded.Error())
+				must.Equal(t, testkit.Read(t, former, "signer.journal"), journal)
+				c.specs[victim].Dir = dir
+				c.start(victim)
+			}
+			c.check(w.end())
+			last, _ := c.agree()
+			for _, id := range c.ids {
+				c.eventually("a cosignature of "+id+" on all records", func() bool {
+					r, err := c.status(id)
+					return err == nil && min(r.Status.Signed, r.Status.Cosigned) >= last.Status.Size
+				})
+			}
+		})
+	}
+}
+
+// loseDisk kills a node and leaves it only what its backup file has. It returns where the former disk is.
+func (c *cluster) loseDisk(id string) (former string) {
+	c.t.Helper()
+	c.kill(id)
+	dir, former := c.specs[id].Dir, filepath.Join(c.t.TempDir(), id)
+	must.OK(c.t, errors.Join(os.Rename(dir, former), os.Mkdir(dir, 0o700)))
+	testkit.Write(c.t, filepath.Join(dir, chain.ReturningFile), testkit.Read(c.t, former, chain.InstanceFile))
+	return former
+}
+
+// awaitStage waits until a node's return has reached a stage, or has ended.
+func (c *cluster) awaitStage(id string, stage int) {
+	c.t.Helper()
+	c.eventually(fmt.Sprintf("stage %d of the return of %s", stage, id), func() bool {
+		r, err := c.status(id)
+		return err == nil && (r.Status.Returning == "" || r.Status.Returning >= fmt.Sprint("stage ", stage))
+	})
 }
 
 // TestFailover takes the leader away, by SIGKILL and by SIGSTOP, and times
