@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/chain"
 	"statnet/chain/disclosure"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -53,7 +54,7 @@ func TestAVerifierWithADamagedIndexStopsAndRebuildsIt(t *testing.T) {
 	file := filepath.Join(n.Config.DataDir, "commitments.db")
 	patient := damageOldPages(t, v.Index, file)
 	_, err = v.Signer.Sign([]byte("an objection"))
-	must.OK(t, err)
+	must.Is(t, err, chain.ErrUnavailable) // only because it does not run yet
 
 	v.Index.Newest(patient, 5, 100)
 	_, err = v.Signer.Sign([]byte("an objection"))
