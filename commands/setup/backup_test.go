@@ -122,14 +122,10 @@ func TestAWardsVerifierIsBackedUpWithTheWard(t *testing.T) {
 	}
 }
 
-// TestBackupsThatCannotBe checks that a verifier is refused, an existing file is not overwritten,
+// TestBackupsThatCannotBe checks that an existing file is not overwritten,
 // and a damaged backup is not partly restored.
 func TestBackupsThatCannotBe(t *testing.T) {
 	ward := write(t)
-	_, _, err := run(t, "backup", filepath.Join(t.TempDir(), "v1.age"), "--config", filepath.Join(ward, "v1", "node.yaml"))
-	if cli.CodeOf(err) != cli.Refused || !strings.Contains(err.Error(), "a verifier cannot be backed up") {
-		t.Errorf("backup of a verifier: %v", err)
-	}
 	folder := filepath.Join(ward, "gw-1")
 	file, passphrase := backedUp(t, folder)
 	refused(t, "already exists", "backup", file, "--config", filepath.Join(folder, "node.yaml"))

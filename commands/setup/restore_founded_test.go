@@ -2,7 +2,6 @@ package setup
 
 import (
 	"bytes"
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,9 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"statnet/chain"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -104,8 +105,16 @@ func TestAGatewayWithOnlyFilesImportsThemAgain(t *testing.T) {
 	must.Contains(t, describeLoss(n), "are lost")
 }
 
-func TestAVerifierIsReplacedAsTheManualSays(t *testing.T) {
-	var refusal *cli.Error
-	must.Equal(t, errors.As(refuseVerifier(&config.Node{Role: config.RoleVerifier, ID: "v2", Dir: t.TempDir()}), &refusal), true)
-	must.Contains(t, refusal.Next, "--replaces v2 --host HOST")
+func TestAVerifierReturnsAsTheManualSays(t *testing.T) {
+	for verifiers, want := range map[int]string{1: "it cannot return", 3: "every other verifier must be running"} {
+		w, err := provision.Write(filepath.Join(t.TempDir(), "c"), provision.Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: verifiers, BasePort: 1})
+		must.OK(t, err)
+		file, passphrase := backedUp(t, filepath.Join(w.Dir, "v1"))
+		_, to, err := restored(t, file, passphrase)
+		must.OK(t, err)
+		n, err := config.ReadNode(filepath.Join(to.dir, "node.yaml"))
+		must.OK(t, err)
+		must.Contains(t, describeLoss(n), want)
+		must.Equal(t, chain.IsReturning(n.DataDir), true)
+	}
 }

@@ -84,7 +84,7 @@ var layers = []struct {
 	// fsm.Genesis is the one first record that a ledger accepts.
 	{"roles/node/provision", []string{"config", "crypto/pki", "crypto/zk", "chain", "chain/record", "chain/fsm", "internal/disk", "roles/node/proofkeys", "roles/node/strap"}},
 	// A founding precedes every node and its ledger, so it opens neither.
-	{"roles/node/founding", []string{"config", "crypto/pki", "chain/fsm", "chain/record", "wire", "internal/cli", "internal/disk",
+	{"roles/node/founding", []string{"config", "crypto/pki", "chain", "chain/fsm", "chain/record", "wire", "internal/cli", "internal/disk",
 		"roles/node/backup", "roles/node/clock", "roles/node/filesource", "roles/node/nodeconfig", "roles/node/provision"}},
 	// `up`, the demo and the tests run nodes as child processes.
 	{"roles/node/fleet", []string{"internal/cli", "internal/host", "roles/node/provision"}},
