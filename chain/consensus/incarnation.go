@@ -245,10 +245,14 @@ func (n *Node) meetLoop(ctx context.Context) error {
 }
 
 // confirmDisk lets the node sign once f+1 other verifiers know of no later incarnation, because one
-// of them is honest. It never requires more verifiers than a quorum does.
+// of them is honest. It never requires more verifiers than a quorum does. Where all must sign, one
+// suffices, so that a broken link between two followers stops nothing.
 func (n *Node) confirmDisk(ctx context.Context) {
 	active, _ := n.presentRosters()
 	need, others := min(active.F+1, active.Q-1), n.othersOf(active)
+	if int(active.Q) == len(active.Verifiers) {
+		need = min(need, 1)
+	}
 	confirm := func() {
 		if need == 0 && !n.confirmed.Swap(true) {
 			n.replica.Changed.Broadcast()
