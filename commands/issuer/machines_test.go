@@ -44,11 +44,13 @@ func openNode(t *testing.T, file string) *node.Node {
 func unprotected(t *testing.T, operator *node.Node) string {
 	s, err := operator.Issuer().Status(t.Context())
 	must.OK(t, err)
-	var report health.Machines
-	must.OK(t, json.Unmarshal([]byte(s.Detail["machines"]), &report))
+	var report []health.HeldMachine
+	must.OK(t, json.Unmarshal([]byte(s.Detail[health.MachinesKey]), &report))
 	var names []string
-	for _, u := range report.Unprotected {
-		names = append(names, u.Machine)
+	for _, m := range report {
+		if !m.IsHeld {
+			names = append(names, m.Machine)
+		}
 	}
 	return strings.Join(names, "; ")
 }
@@ -112,8 +114,11 @@ func TestBackupProtectsAMachineWithoutAFile(t *testing.T) {
 	shown := backUp(file)
 	must.Equal(t, unprotected(t, operator), "")
 
-	must.Contains(t, backUp(file), "keeps its own passphrase")
-	must.Equal(t, nodesIn(t, filepath.Join(operator.Config.DataDir, backup.HeldName("res")), shown), []string{"querier/res"})
+	held := filepath.Join(operator.Config.DataDir, backup.HeldName("res"))
+	must.Equal(t, nodesIn(t, held, backUp(file)), []string{"querier/res"}) // the newest passphrase always opens it
+	former, err := filepath.Glob(strings.Replace(held, ".age", ".*.age", 1))
+	must.OK(t, err)
+	must.Equal(t, nodesIn(t, former[0], shown), []string{"querier/res"})
 }
 
 func TestALaterMemberSealsItsKeys(t *testing.T) {

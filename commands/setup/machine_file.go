@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"strings"
 
 	"statnet/config"
 	"statnet/roles/node"
@@ -14,8 +15,8 @@ import (
 	"statnet/roles/node/nodeconfig"
 )
 
-// protectMachine makes sure that another machine holds the keys of this one, and that its gateways deposit. If the machine's
-// file is missing or lacks a key, it seals a new one under the passphrase, which the caller has printed.
+// protectMachine makes sure that another machine holds the keys of this one, and that its gateways deposit. It seals a new
+// machine's file under the passphrase, which the caller has printed.
 func protectMachine(ctx context.Context, s *nodeconfig.Setup, passphrase backup.Secret, out io.Writer) error {
 	machine := founding.SealableAt(s.Node, s.Cluster)
 	if len(machine.Nodes) == 0 {
@@ -30,20 +31,20 @@ func protectMachine(ctx context.Context, s *nodeconfig.Setup, passphrase backup.
 		if err := plan.begin(); err != nil {
 			return err
 		}
-		begun = append(begun, plan)
-		fmt.Fprint(out, plan.note)
-	}
-	if machine.IsSealed() {
-		fmt.Fprintln(out, "The machine's file is current, and keeps its own passphrase.")
-	} else {
-		if err := machine.Seal(passphrase); err != nil {
-			for _, plan := range begun {
-				err = errors.Join(err, plan.undo())
-			}
-			return err
+		switch begun = append(begun, plan); {
+		case plan.keyFile != "":
+			fmt.Fprintf(out, "%s now deposits its recordings on another machine, encrypted.\n", n.ID)
+		case plan.note != opensRecordings:
+			fmt.Fprint(out, strings.Replace(plan.note, "this gateway", n.ID, 1))
 		}
-		fmt.Fprintf(out, "This passphrase also opens the machine's file, and replaces any earlier one. %s\n", machine.Remedy())
 	}
+	if err := machine.Seal(passphrase); err != nil {
+		for _, plan := range begun {
+			err = errors.Join(err, plan.undo())
+		}
+		return err
+	}
+	fmt.Fprintf(out, "This passphrase now also opens the machine's file. %s\n", machine.Remedy())
 	if err := handOn(ctx, machine.Nodes[0], s); err != nil {
 		fmt.Fprintf(out, "note: no other machine has confirmed that it holds that file (%v). The node tries again while it runs\n", err)
 	}

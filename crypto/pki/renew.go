@@ -88,6 +88,10 @@ func NewestCertificateFile(file, renewed string) string {
 	return renewed
 }
 
+// RenewedFile is the name of the renewed certificate in a node's data directory. It is stored there because the
+// directory of node.yaml may be read-only.
+const RenewedFile = "node.pem"
+
 // CheckRenewedFile returns the reason why [NewestCertificateFile] skips an existing renewed file, such
 // as corruption or another owner. It returns nil if the file is readable or
 // absent.

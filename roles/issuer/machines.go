@@ -3,6 +3,7 @@ package issuer
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -117,22 +118,27 @@ func (m *machineFiles) taken() []byte {
 	return digests
 }
 
-// addReport adds to the details of a status each machine of the roster of which no other machine holds the present keys.
+// addReport adds to the details of a status whether another machine holds the present keys of each machine of the roster.
 func (m *machineFiles) addReport(detail map[string]string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	roster, ward, taken := m.node.Live(), nodeconfig.WardOf(m.node.Config.Dir), m.taken()
 	files := slices.DeleteFunc(m.files(), func(f memberFile) bool { return f.isHere && !bytes.Contains(taken, f.takenLine()) })
-	var report health.Machines
+	var report []health.HeldMachine
 	for _, machine := range founding.MachinesNow(ward, roster) {
-		isLacking := func(n config.Member) bool {
-			return !slices.ContainsFunc(files, func(f memberFile) bool { return f.Has(keyLinesOf(n, roster)) })
+		held := health.HeldMachine{UnprotectedMachine: describe(machine, ward), IsHeld: true}
+		for _, n := range machine.Nodes {
+			at := slices.IndexFunc(files, func(f memberFile) bool { return f.Has(keyLinesOf(n, roster)) })
+			if at < 0 {
+				held.IsHeld = false
+			} else if files[at].Has(backup.OptOutLine(n.Path())) {
+				held.OptedOut = append(held.OptedOut, n.Path())
+			}
 		}
-		if slices.ContainsFunc(machine.Nodes, isLacking) {
-			report.Unprotected = append(report.Unprotected, describeUnprotected(machine, ward))
-		}
+		report = append(report, held)
 	}
-	report.AddTo(detail)
+	text, _ := json.Marshal(report) // it has only strings
+	detail[health.MachinesKey] = string(text)
 }
 
 // keyLinesOf lists the keys that the roster has of a member.
@@ -146,8 +152,8 @@ func keyLinesOf(m config.Member, roster *config.Cluster) []byte {
 	return lines
 }
 
-// describeUnprotected assumes that a machine keeps its nodes as this one does, whose folder of statnet up is ward.
-func describeUnprotected(m founding.Machine, ward string) health.UnprotectedMachine {
+// describe assumes that a machine keeps its nodes as this one does, whose folder of statnet up is ward.
+func describe(m founding.Machine, ward string) health.UnprotectedMachine {
 	out, folder := health.UnprotectedMachine{Machine: m.String()}, m.Nodes[0].ID
 	for _, n := range m.Nodes {
 		out.Nodes = append(out.Nodes, n.Path())

@@ -85,7 +85,7 @@ func TestInterruptedQueryWithoutAnAnswer(t *testing.T) {
 	a, err = n.AskAs(t.Context(), "dr-a", n.Request(stat.Mean, stat.RR), func(q *querier.Querier) {
 		q.Now = func() time.Time { return time.Now().Add(-10 * time.Minute) }
 	})
-	code(t, a, err, cli.Unavailable, "refused by the ledger")
+	code(t, a, err, cli.Unavailable, "this computer's clock is 10 min behind")
 	a, err = n.As(t.Context(), "dr-a", func(q *querier.Querier) (*querier.Result, error) {
 		kept, err := q.History()
 		if err != nil || len(kept) != 2 {

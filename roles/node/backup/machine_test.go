@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -48,6 +49,16 @@ func TestAHolderKeepsReplacedFilesUpToALimit(t *testing.T) {
 		hasFirst = hasFirst || bytes.Equal(testkit.Read(t, file), first.Sealed)
 	}
 	must.Equal(t, hasFirst, true)
+
+	for i, file := range former {
+		at := time.Unix(int64(1+i), 0)
+		must.OK(t, os.Chtimes(file, at, at))
+	}
+	must.OK(t, further.Hold(data, "v1"))
+	_, oldest := os.Stat(former[0])
+	_, second := os.Stat(former[1])
+	must.OK(t, oldest)
+	must.Is(t, second, os.ErrNotExist)
 }
 
 func TestATruncatedMachineFileCountsAsNone(t *testing.T) {

@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strings"
 
+	"statnet/chain"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
+	"statnet/wire"
 )
 
 // Machines says whose keys would die with their disk. Its methods accept nil, which is that of a ward, of a cluster
@@ -19,21 +21,25 @@ import (
 type Machines struct {
 	Unprotected []UnprotectedMachine `json:"unprotected,omitempty"`
 	Unknown     string               `json:"unknown,omitempty"` // why the issuer has not said
+
+	all []HeldMachine
 }
 
-// UnprotectedMachine is a machine of which no other holds the present keys.
+// UnprotectedMachine is a machine of which no other holds the present keys, or the present choice about deposits.
 type UnprotectedMachine struct {
 	Machine string   `json:"machine"`
 	Nodes   []string `json:"nodes"`  // paths
 	Remedy  string   `json:"remedy"` // the command to run on it
 }
 
-const machinesKey = "machines"
+// MachinesKey names, among the details of an issuer's status, a JSON list with a [HeldMachine] for each machine.
+const MachinesKey = "machines"
 
-// AddTo adds the report to the details of the issuer's status.
-func (m Machines) AddTo(detail map[string]string) {
-	text, _ := json.Marshal(m) // it has only strings
-	detail[machinesKey] = string(text)
+// HeldMachine is what an issuer knows of a machine's file.
+type HeldMachine struct {
+	UnprotectedMachine
+	IsHeld   bool     `json:"held"`                // by another machine, with the keys of the roster
+	OptedOut []string `json:"opted_out,omitempty"` // the paths of the gateways that have deposits: false in that file
 }
 
 // askHolder asks the issuer of an operator what it holds of the other machines, unless the cluster needs no backup at all.
@@ -54,15 +60,32 @@ func (c *Cluster) askHolder(ctx context.Context, n *node.Node, issuer string) {
 	c.Machines = &Machines{}
 	if err != nil {
 		c.Machines.Unknown = "the issuer of " + n.Config.Renew.Issuer + " does not answer"
-	} else if json.Unmarshal([]byte(s.Detail[machinesKey]), c.Machines) != nil {
+	} else if json.Unmarshal([]byte(s.Detail[MachinesKey]), &c.Machines.all) != nil {
 		c.Machines.Unknown = "the issuer of " + n.Config.Renew.Issuer + " needs an update"
+	}
+	c.judgeMachines()
+	if now := n.Live(); !chain.AllowsReturn(now.N(), now.F(), now.Q()) {
+		c.depositNotes = append(c.depositNotes, "UNPROTECTED: no verifier could return after the loss of its disk, which would end the cluster. Add verifiers until there are three.")
+	}
+}
+
+// judgeMachines lists the machines that a restore would not bring back as they are.
+func (c *Cluster) judgeMachines() {
+	for _, m := range c.Machines.all {
+		differs := func(g Node) bool {
+			isKnown := g.Running() && g.protection.State != wire.ProtectionUnknown && slices.Contains(m.Nodes, g.Path)
+			return isKnown && (g.protection.State == wire.ProtectionOff) != slices.Contains(m.OptedOut, g.Path)
+		}
+		if !m.IsHeld || slices.ContainsFunc(c.gateways(), differs) {
+			c.Machines.Unprotected = append(c.Machines.Unprotected, m.UnprotectedMachine)
+		}
 	}
 }
 
 // backupCommandOf returns the command that protects the machine of a node.
 func (m *Machines) backupCommandOf(path string) string {
 	if m != nil {
-		for _, u := range m.Unprotected {
+		for _, u := range m.all {
 			if slices.Contains(u.Nodes, path) {
 				return cli.Printable(u.Remedy)
 			}
@@ -75,10 +98,11 @@ func (u UnprotectedMachine) hasOnlyQueriers() bool {
 	return !slices.ContainsFunc(u.Nodes, func(path string) bool { return !strings.HasPrefix(path, config.RoleQuerier+"/") })
 }
 
-// err returns an error unless every machine that the recordings depend on is known to be protected. A querier can be
-// enrolled again.
-func (m *Machines) err() error {
-	if m == nil {
+// MachinesErr returns an error unless every machine that real recordings depend on is known to be protected. A querier
+// can be enrolled again.
+func (c *Cluster) MachinesErr() error {
+	m := c.Machines
+	if m == nil || !c.needsBackup() {
 		return nil
 	}
 	if m.Unknown != "" {
@@ -86,7 +110,7 @@ func (m *Machines) err() error {
 	}
 	for _, u := range m.Unprotected {
 		if !u.hasOnlyQueriers() {
-			return &cli.Error{Code: cli.Unavailable, What: "no other machine holds the keys of " + cli.Printable(u.Machine),
+			return &cli.Error{Code: cli.Unavailable, What: "no other machine holds the present keys and settings of " + cli.Printable(u.Machine),
 				Cause: "they would die with its disk", Next: "on that machine: " + cli.Printable(u.Remedy)}
 		}
 	}
@@ -101,7 +125,7 @@ func (m *Machines) notes() (lines []string) {
 		return []string{"It is unknown whether the machines' keys are protected, because " + m.Unknown + "."}
 	}
 	for _, u := range m.Unprotected {
-		lines = append(lines, cli.Printable("UNPROTECTED: no other machine holds the keys of "+u.Machine+". Run there: "+u.Remedy))
+		lines = append(lines, cli.Printable("UNPROTECTED: no other machine holds the present keys and settings of "+u.Machine+". Run there: "+u.Remedy))
 	}
 	return lines
 }
