@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/netip"
 	"time"
@@ -54,11 +55,11 @@ func dialNameServer(ctx context.Context, network, address string) (net.Conn, err
 
 // hedge calls first and, if that has not ended after delay, also second. It returns the earlier connection and closes any
 // other. If neither connects, it returns the error of first.
-func hedge(ctx context.Context, delay time.Duration, first, second func(context.Context) (net.Conn, error)) (net.Conn, error) {
+func hedge[C io.Closer](ctx context.Context, delay time.Duration, first, second func(context.Context) (C, error)) (none C, _ error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	connected := make(chan net.Conn, 2)
-	attempt := func(dial func(context.Context) (net.Conn, error)) error {
+	connected := make(chan C, 2)
+	attempt := func(dial func(context.Context) (C, error)) error {
 		conn, err := dial(ctx)
 		if err == nil {
 			connected <- conn
@@ -76,7 +77,7 @@ func hedge(ctx context.Context, delay time.Duration, first, second func(context.
 		<-secondEnded
 	}
 	if len(connected) == 0 {
-		return nil, err
+		return none, err
 	}
 	conn := <-connected
 	if len(connected) > 0 {

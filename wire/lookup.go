@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"slices"
 	"sync"
@@ -49,19 +50,14 @@ func unresolvedBy(ctx context.Context, addresses []string, patient, impatient lo
 func lookUp(ctx context.Context, host string, patient, impatient lookupFunc) error {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	second := make(chan error, 1)
-	go func() {
-		_, err := impatient(ctx, host)
-		if err == nil {
-			cancel()
+	by := func(lookup lookupFunc) func(context.Context) (io.Closer, error) {
+		return func(ctx context.Context) (io.Closer, error) {
+			_, err := lookup(ctx, host)
+			return io.NopCloser(nil), err
 		}
-		second <- err
-	}()
-	_, err := patient(ctx, host)
-	if err == nil {
-		cancel()
 	}
-	if <-second == nil || err == nil {
+	_, err := hedge(ctx, nameServerPatience, by(patient), by(impatient))
+	if err == nil {
 		return nil
 	}
 	reason := "no name server answers"

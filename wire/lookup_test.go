@@ -30,7 +30,7 @@ func TestUnresolvedHostsAreNamedInBoundedTime(t *testing.T) {
 		reason             string
 	}{
 		{"a known name", resolver(time.Millisecond, nil), silent, time.Millisecond, ""},
-		{"a first server that is off", silent, resolver(time.Second, nil), time.Second, ""},
+		{"a first server that is off", silent, resolver(time.Second, nil), nameServerPatience + time.Second, ""},
 		{"a single slow server", resolver(2*time.Second, nil), unknown, 2 * time.Second, ""},
 		{"an unknown name", unknown, unknown, time.Millisecond, "no such host"},
 		{"no server", silent, silent, 3 * time.Second, "no name server answers"},
