@@ -54,6 +54,7 @@ func TestARestoreFindsTheNewestSeriesOrKnowsThatThereIsNone(t *testing.T) {
 	}{
 		"it has left the coordinator":            {[]wire.Deposits{there, with(5), away}, true, "verifier/v2"},
 		"a former holder has an older series":    {[]wire.Deposits{with(4), there, with(5)}, false, "verifier/v3"},
+		"only a former holder answers":           {[]wire.Deposits{here, away, with(4)}, false, ""},
 		"a new gateway waits for no verifier":    {[]wire.Deposits{there, away, away}, false, "operator/op-1"},
 		"its own holder is away":                 {[]wire.Deposits{here, away, there}, false, ""},
 		"the holder of its former place is away": {[]wire.Deposits{there, away, there}, true, ""},
