@@ -35,8 +35,8 @@ there too.
 
 If the gateway makes deposits, the command succeeds only once the running gateway has
 replaced them. It cannot change a backup file that holds recordings, or the deposits
-that a gateway made before it was enrolled again or removed: it names them, and says
-how to delete them.`,
+that a gateway left at a former holder, or made before it was enrolled again or
+removed: it names them, and says how to delete them.`,
 		Example: "  sudo statnet patient erase p-0001 --yes",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient erase p-0001"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
@@ -54,7 +54,7 @@ how to delete them.`,
 			defer func() { err = errors.Join(err, g.close()) }()
 			e := eraser{node: s.Node, gateway: g, patient: args[0], wait: wait, progress: cmd.ErrOrStderr(), removeBond: removeBlueZBond}
 			e.former = formerDepositsOf(s.Cluster, g.FormerKeys)
-			if e.files, err = gateway.BackupFilesOf(s.Node, args[0]); err != nil {
+			if e.files, err = gateway.BackupFilesOf(s.Node, g.Files, args[0]); err != nil {
 				return err
 			}
 			w := whereaboutsOf(args[0], s.Node.ID, g.PatientInfo)

@@ -27,6 +27,7 @@ type Erased struct {
 	Replaced bool                 `json:"deposits_replaced,omitempty"` // this gateway's present deposits have nothing of the patient
 	Former   []FormerDeposits     `json:"former_deposits,omitempty"`   // which are not erased
 	Files    []gateway.BackupFile `json:"backup_files,omitempty"`      // likewise
+	Holders  []FormerHolder       `json:"former_holders,omitempty"`    // likewise
 	Patches  []string             `json:"removed_patches"`
 	Bonds    []string             `json:"removed_bonds"`
 	Gateways []Holding            `json:"gateways"`
@@ -75,8 +76,12 @@ func (e eraser) warnOfFormer() {
 
 // describeFile says how a patient leaves a backup file.
 func describeFile(f gateway.BackupFile, patient string) string {
-	return fmt.Sprintf("the backup file %s of %s holds the recordings of %s. Make a new one with statnet backup, and delete that file and its copies",
-		cli.QuotePath(f.Path), f.At.Format(time.RFC3339), patient)
+	verb := "holds"
+	if f.IsPresumed {
+		verb = "may hold"
+	}
+	return fmt.Sprintf("the backup file %s of %s %s the recordings of %s. Make a new one with statnet backup, and delete that file and its copies",
+		cli.QuotePath(f.Path), f.At.Format(time.RFC3339), verb, patient)
 }
 
 func (e eraser) patches() []config.Patch {
@@ -127,6 +132,7 @@ func (e eraser) run(ctx context.Context, w whereabouts) (Erased, error) {
 		return out, err
 	}
 	replacement, err := e.replaceDeposits(ctx)
+	out.Holders = formerHolders(e.node.ID, replacement)
 	if out.Replaced = replacement.IsDone && !replacement.IsNeedless; replacement.IsOff {
 		out.Warnings = append(out.Warnings, "this gateway makes no deposits any more: delete its former ones, which may still hold the patient")
 		fmt.Fprintln(e.progress, "warning: "+out.Warnings[len(out.Warnings)-1])
@@ -217,6 +223,9 @@ func (r Erased) lines() []string {
 	}
 	for _, d := range r.Former {
 		lines = append(lines, "not erased: "+d.describe(r.Patient))
+	}
+	for _, h := range r.Holders {
+		lines = append(lines, "not erased: the former deposits at "+h.Node+" may hold "+r.Patient+". Unless that is done, delete "+h.Folder+" in its data directory or backup folder")
 	}
 	for _, f := range r.Files {
 		lines = append(lines, "not erased: "+describeFile(f, r.Patient))

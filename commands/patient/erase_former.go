@@ -6,6 +6,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/config"
+	"statnet/roles/gateway"
 	"statnet/roles/node/backup"
 )
 
@@ -33,4 +34,19 @@ func (d FormerDeposits) describe(patient string) string {
 	return fmt.Sprintf("any deposits that %s made before it was enrolled again or removed may hold %s. Their deletion is due on %s, plus the time in which their holder or its disk is off. "+
 		"To delete them now, with the other patients' recordings in them, run in the backup's folder on that computer: sudo rm -rf %s",
 		d.Gateway, patient, d.Due.Format(time.DateOnly), d.Folder)
+}
+
+// FormerHolder is a node to which a gateway no longer sends its deposits.
+type FormerHolder struct {
+	Node   string `json:"node"`
+	Folder string `json:"folder"` // a pattern, within its data directory or a ward's backup folder
+}
+
+func formerHolders(id string, r gateway.Replacement) (out []FormerHolder) {
+	for i, holder := range r.Holders {
+		if r.IsOff || i < len(r.Holders)-1 {
+			out = append(out, FormerHolder{holder, backup.FolderName + "/deposits/" + id + ".*"})
+		}
+	}
+	return out
 }

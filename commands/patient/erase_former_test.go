@@ -57,3 +57,18 @@ func TestEraseNamesTheBackupFilesThatHoldThePatient(t *testing.T) {
 	must.Lacks(t, out, "earlier.age")
 	must.Contains(t, string(testkit.Read(t, n.Dir, "backup-files.json")), `"erased":{"p-0009":`)
 }
+
+func TestEraseNamesTheFormerHolders(t *testing.T) {
+	for _, isOff := range []bool{false, true} {
+		r := gateway.Replacement{IsDone: !isOff, IsOff: isOff, Holders: []string{"verifier/v2", "verifier/v3"}}
+		e := eraser{node: &config.Node{ID: "gw-1"}, patient: "p-0001", progress: new(strings.Builder), gateway: &localGateway{
+			erase:   func(string) (gateway.Erasure, error) { return gateway.Erasure{Found: true}, nil },
+			replace: func() (gateway.Replacement, error) { return r, nil },
+		}}
+		erased, err := e.run(t.Context(), whereabouts{})
+		must.OK(t, err)
+		out := strings.Join(erased.lines(), "\n")
+		must.Contains(t, out, "at verifier/v2 may hold p-0001", "statnet-backup/deposits/gw-1.*")
+		must.ContainsIf(t, out, "verifier/v3", isOff)
+	}
+}

@@ -70,7 +70,7 @@ func connect(ctx context.Context, s *nodeconfig.Setup, command, id string, read 
 		g.Misdated, err = st.HasMisdated(id)
 	}
 	if err == nil {
-		g.Deposited, err = gateway.HasDeposited(st)
+		g.Deposited, g.Files, err = gateway.HasDeposited(st)
 	}
 	if err == nil {
 		g.Stale, err = read(func(f *chain.Follower) error {

@@ -66,7 +66,7 @@ func TestAGatewayOfFilesReturnsToItsStudyWithItsRecordings(t *testing.T) {
 		file := backupFile{path, passphrase}
 		requireNamed := func() {
 			t.Helper()
-			files, err := gateway.BackupFilesOf(n, "p-0001")
+			files, err := gateway.BackupFilesOf(n, nil, "p-0001")
 			must.OK(t, err)
 			must.Equal(t, len(files), 1)
 			must.Equal(t, files[0].Path, path)

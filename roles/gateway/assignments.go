@@ -31,6 +31,8 @@ type Assignments struct {
 
 	// Installed is set with either of those. It is the list in node.yaml, without the changes that have been made there since.
 	Installed []config.Patch
+
+	Copies Copies // only in a deposit
 }
 
 // base returns the list against which the changes in a card's node.yaml show.
@@ -49,11 +51,12 @@ type storedAssignments struct {
 	At         time.Time `json:"at"`
 	Installed  string    `json:"installed,omitempty"` // like Patches; "" unless the list is unconfirmed or outdated
 	IsOutdated bool      `json:"outdated,omitempty"`
+	Copies     Copies    `json:"copies,omitzero"`
 }
 
 // Encode returns the content of an [AssignmentsFile].
 func (a Assignments) Encode() ([]byte, error) {
-	s := storedAssignments{Patches: config.FormatPatches(a.Patches), Revision: a.Revision, Draft: a.Draft, At: a.At.UTC().Truncate(time.Second), IsOutdated: a.IsOutdated}
+	s := storedAssignments{Patches: config.FormatPatches(a.Patches), Revision: a.Revision, Draft: a.Draft, At: a.At.UTC().Truncate(time.Second), IsOutdated: a.IsOutdated, Copies: a.Copies}
 	if a.IsUnconfirmed || a.IsOutdated {
 		s.Installed = config.FormatPatches(a.Installed)
 	}
@@ -63,7 +66,7 @@ func (a Assignments) Encode() ([]byte, error) {
 func decodeAssignments(text []byte) (*Assignments, error) {
 	var s storedAssignments
 	err := json.Unmarshal(text, &s)
-	a := &Assignments{Revision: s.Revision, Draft: s.Draft, At: s.At, IsUnconfirmed: s.Installed != "" && !s.IsOutdated, IsOutdated: s.IsOutdated}
+	a := &Assignments{Revision: s.Revision, Draft: s.Draft, At: s.At, IsUnconfirmed: s.Installed != "" && !s.IsOutdated, IsOutdated: s.IsOutdated, Copies: s.Copies}
 	if err == nil {
 		a.Patches, err = config.ParsePatches(s.Patches)
 	}

@@ -35,16 +35,12 @@ func FindDeposits(n *node.Node) Depository {
 // gateway makes no deposits.
 func reportProtection(n *node.Node, to *node.Depository, gateway func() *Gateway) func() wire.Protection {
 	isBesideIssuer := runsBesideIssuer(n.Config.Dir)
-	isElsewhere := func(v config.Verifier) bool {
-		isShared := slices.Contains(n.Cluster.SharedComputer, config.RoleVerifier+"/"+v.ID)
-		return !isShared && config.HostOf(v.Address) != config.HostOf(n.Config.Renew.Address)
-	}
 	return func() (p wire.Protection) {
 		isHere := false
 		if to != nil {
 			p.Holder, isHere = to.Holder()
 		}
-		p.IsLocal = isBesideIssuer && !slices.ContainsFunc(n.Live().Verifiers, isElsewhere)
+		p.IsLocal = isBesideIssuer && !slices.ContainsFunc(n.Live().Verifiers, n.IsApartFromIssuer)
 		if p.State = wire.ProtectionOff; n.Config.Deposits.On() {
 			p.State = gateway().depositor.protection(isHere)
 		}
@@ -76,6 +72,8 @@ func (d *depositor) protection(isHere bool) wire.ProtectionState {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch {
+	case errors.Is(d.seriesFault, errOptedOut):
+		return wire.ProtectionOff
 	case errors.Is(d.seriesFault, errNoDepositKey):
 		return wire.ProtectionNoKey
 	case isHere:

@@ -8,10 +8,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	"statnet/config"
 	"statnet/roles/gateway/intake"
+	"statnet/roles/node"
 	"statnet/roles/node/backup"
+	"statnet/roles/node/provision"
 	"statnet/store"
 	"statnet/test/must"
+	"statnet/test/testkit"
+	"statnet/test/wardtest"
 	"statnet/wire"
 )
 
@@ -87,4 +92,44 @@ func TestOnlyRealRecordingsNeedACopy(t *testing.T) {
 	must.Equal(t, recordings.has(st), false)
 	add("p-2", `{"kind":"wfdb"}`)
 	must.Equal(t, recordings.has(st), true)
+}
+
+func TestFormerHoldersAndBackupFilesOutlastTheDisk(t *testing.T) {
+	onCardWard(t, func(w *cardWard, g *simGateway) {
+		g.node = &node.Node{Config: &config.Node{Dir: w.t.TempDir()}}
+		must.OK(w.t, NoteBackupFile(g.node.Config, "gw.age", BackupFile{At: w.now(), Patients: []string{"p-1"}}))
+		for _, holder := range []string{"verifier/v3", "verifier/v2", "verifier/v3"} {
+			g.Holder = func() (string, bool) { return holder, false }
+			w.useSpareDisk(g)
+			must.OK(w.t, w.tryDeposit(g))
+		}
+		w.loseCard(g)
+		w.restoreCard(g)
+		r, err := ReplacementOf(g.Store)
+		must.OK(w.t, err)
+		must.Equal(w.t, r.Holders, []string{"verifier/v2", "verifier/v3"})
+		_, restored, err := HasDeposited(g.Store)
+		must.OK(w.t, err)
+		files, err := BackupFilesOf(&config.Node{Dir: w.t.TempDir()}, restored, "p-1")
+		must.OK(w.t, err)
+		must.Equal(w.t, len(files), 1)
+	})
+}
+
+func TestAnOptOutStopsTheNextDeposit(t *testing.T) {
+	dir := wardtest.Write(t, provision.Spec{Gateways: 1, Servers: 1, Verifiers: 1, Patients: 1}).Dir
+	n, err := config.ReadNode(filepath.Join(dir, "gw-1", "node.yaml"))
+	must.OK(t, err)
+	text := string(testkit.Read(t, n.File))
+	onCardWard(t, func(w *cardWard, g *simGateway) {
+		must.OK(w.t, g.folder.key.Save(DepositKeyFile(n)))
+		g.DepositKey = func() (backup.Secret, error) { return keyUnlessOptedOut(n) }
+		for value, wantsDeposit := range map[string]bool{"true": true, "false": false, "[": false} {
+			testkit.Write(w.t, n.File, text+"deposits: "+value+"\n")
+			before := w.heldBy(g).Count
+			g.depositor.seriesFault = w.tryDeposit(g)
+			must.Equal(w.t, w.heldBy(g).Count > before, wantsDeposit)
+			must.Equal(w.t, g.depositor.protection(false) == wire.ProtectionOff, value == "false")
+		}
+	})
 }

@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"statnet/chain/fsm"
@@ -105,6 +106,10 @@ func (d *depositor) replaceIfDue(ctx context.Context) (hasUploaded bool, err err
 		if err != nil {
 			return err
 		}
+		if d.g.Holder != nil && !held.AreOff {
+			holder, _ := d.g.Holder()
+			s.Copies.Holders = append(slices.DeleteFunc(s.Copies.Holders, func(h string) bool { return h == holder }), holder)
+		}
 		isResumed = s.resumeLeft(held)
 		if v, err = d.judgeSeries(*s, held, key); v != keepSeries {
 			before = s.seriesState
@@ -175,7 +180,7 @@ func (d *depositor) replacement() (Replacement, error) {
 	d.askForCheck()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	r.IsOff = d.g.Depository == nil || errors.Is(d.seriesFault, errDepositsOff)
+	r.IsOff = d.g.Depository == nil || errors.Is(d.seriesFault, errDepositsOff) || errors.Is(d.seriesFault, errOptedOut)
 	switch {
 	case d.seriesFault != nil:
 		r.Fault = d.seriesFault.Error()

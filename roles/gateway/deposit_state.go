@@ -19,6 +19,14 @@ type depositState struct {
 	Inherited uint64 `cbor:"Inherited"`
 	// Left is the series on the disk before this one. It goes on if that disk returns.
 	Left seriesState `cbor:"Left"`
+
+	Copies Copies `cbor:"Copies"` // its files are those that the deposits named at the last restore
+}
+
+// Copies says where a gateway's recordings have gone. Every deposit has it, so it outlasts the disk.
+type Copies struct {
+	Holders []string     `json:"holders,omitempty"` // the paths of all that have had deposits; the present one is last
+	Files   []BackupFile `json:"files,omitempty"`
 }
 
 // seriesState is how far the deposits on one disk are.
@@ -51,8 +59,8 @@ func readDepositState(st *store.Store) (s depositState, err error) {
 }
 
 // position changes whenever the state does.
-func (s depositState) position() [4]uint64 {
-	return [4]uint64{s.Claimed, s.Series, s.Count, uint64(s.DamagedSince)}
+func (s depositState) position() [5]uint64 {
+	return [5]uint64{s.Claimed, s.Series, s.Count, uint64(s.DamagedSince), uint64(len(s.Copies.Holders))}
 }
 
 func (s depositState) save(st *store.Store) error {
@@ -136,10 +144,11 @@ func (s depositState) isFreeOfErased(st *store.Store) (bool, error) {
 	return s.isOnlySeries() && !holdsErased, err
 }
 
-// HasDeposited reports whether a holder may have deposits of a store.
-func HasDeposited(st *store.Store) (bool, error) {
+// HasDeposited reports whether a holder may have deposits of a store. It also returns the
+// backup files that the store knows of from its restore.
+func HasDeposited(st *store.Store) (bool, []BackupFile, error) {
 	s, err := readDepositState(st)
-	return s.Claimed != 0, err
+	return s.Claimed != 0, s.Copies.Files, err
 }
 
 // Replacement says how far a gateway is with replacing the deposits that hold erased recordings.
@@ -148,13 +157,15 @@ type Replacement struct {
 	IsDone     bool
 	IsOff      bool   // the gateway makes no deposits any more, so they never will be
 	Fault      string // why the last attempt has failed
+
+	Holders []string // see [Copies]
 }
 
 // ReplacementOf returns the [Replacement] of a stopped gateway.
 func ReplacementOf(st *store.Store) (r Replacement, err error) {
 	s, err := readDepositState(st)
 	if err == nil {
-		r.IsNeedless = s.Claimed == 0
+		r.IsNeedless, r.Holders = s.Claimed == 0, s.Copies.Holders
 		r.IsDone, err = s.isFreeOfErased(st)
 	}
 	return r, err

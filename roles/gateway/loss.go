@@ -78,9 +78,25 @@ func (g *Gateway) isChainLost(patient string) bool {
 // begins a new chain instead.
 func (g *Gateway) isLostImport(p intake.PatchStatus) bool { return p.File && g.isChainLost(p.Patient) }
 
-// hasLostImports reports whether any patch is such a file.
+// isUnrepeatedImport reports whether a patch is a file that an earlier store has held, and that cannot be
+// read again. Without proofs, the evidence of that store is an answer on the ledger, or a backup file.
+func (g *Gateway) isUnrepeatedImport(p intake.PatchStatus) bool {
+	if !p.File || p.State != intake.Failed {
+		return false
+	}
+	if state, _ := g.Store.State(p.Patient); len(state) > 0 {
+		return false
+	}
+	loss, _, _ := g.Store.Loss() // damage is reported where the loss is used
+	wasHeld := func(s stay) bool { return s.id == p.Patient && s.leaf < loss.Leaf }
+	hasPatient := func(b BackupFile) bool { return slices.Contains(b.Patients, p.Patient) }
+	return slices.ContainsFunc(g.recentStays(), wasHeld) || slices.ContainsFunc(g.backupFiles(), hasPatient)
+}
+
+// hasLostImports reports whether any patch is a file of either kind.
 func (g *Gateway) hasLostImports() bool {
-	return slices.ContainsFunc(g.collector.Status().Patches, g.isLostImport)
+	patches := g.collector.Status().Patches
+	return slices.ContainsFunc(patches, g.isLostImport) || slices.ContainsFunc(patches, g.isUnrepeatedImport)
 }
 
 // lastAccepted returns the epoch of the gateway's newest accepted SAMPLE, or 0. A ledger that awaits

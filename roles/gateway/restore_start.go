@@ -50,7 +50,7 @@ func LacksStore(n *config.Node) bool {
 	}
 	defer st.Close()
 	patients, errPatients := st.Patients()
-	hasDeposited, errState := HasDeposited(st)
+	hasDeposited, _, errState := HasDeposited(st)
 	return errors.Join(errPatients, errState) == nil && len(patients) == 0 && !hasDeposited
 }
 

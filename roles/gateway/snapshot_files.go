@@ -23,6 +23,9 @@ type BackupFile struct {
 	Path     string    `json:"path,omitempty"` // where it was written, or restored from
 	At       time.Time `json:"at"`
 	Patients []string  `json:"patients,omitempty"`
+
+	// IsPresumed is set if the patients are unknown. A deposit omits them, because its annex is bounded.
+	IsPresumed bool `json:"presumed,omitempty"`
 }
 
 // backupList is what a gateway knows about its backup files, which it cannot change.
@@ -67,19 +70,44 @@ func NoteBackupFile(n *config.Node, path string, b BackupFile) error {
 	if b.Path, err = filepath.Abs(path); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(l.Files, func(known BackupFile) bool { return known.Path == b.Path && known.At.Equal(b.At) }) {
+	if slices.ContainsFunc(l.Files, b.isSame) {
 		return nil
 	}
 	l.Files = append(l.Files, b)
 	return l.save(n)
 }
 
+// isSame compares whole seconds, which is what the store keeps.
+func (b BackupFile) isSame(other BackupFile) bool {
+	return b.Path == other.Path && b.At.Unix() == other.At.Unix()
+}
+
+// joinFiles adds the files that a list lacks, without their patients.
+func joinFiles(list, more []BackupFile) []BackupFile {
+	for _, b := range more {
+		if !slices.ContainsFunc(list, b.isSame) {
+			list = append(list, BackupFile{Path: b.Path, At: b.At.UTC(), IsPresumed: true})
+		}
+	}
+	return list
+}
+
+// backupFiles returns the files of the gateway's list. An erasure reports a list that cannot be read.
+func (g *Gateway) backupFiles() []BackupFile {
+	if g.node == nil {
+		return nil
+	}
+	l, _ := readBackupList(g.node.Config)
+	return l.Files
+}
+
 // BackupFilesOf returns the known backup files that hold a patient's recordings, without their patients.
-func BackupFilesOf(n *config.Node, patient string) (files []BackupFile, err error) {
+// restored are those of [HasDeposited].
+func BackupFilesOf(n *config.Node, restored []BackupFile, patient string) (files []BackupFile, err error) {
 	l, err := readBackupList(n)
-	for _, b := range l.Files {
-		if slices.Contains(b.Patients, patient) {
-			files = append(files, BackupFile{Path: b.Path, At: b.At})
+	for _, b := range joinFiles(l.Files, restored) {
+		if b.IsPresumed || slices.Contains(b.Patients, patient) {
+			files = append(files, BackupFile{Path: b.Path, At: b.At, IsPresumed: b.IsPresumed})
 		}
 	}
 	return files, err

@@ -12,7 +12,10 @@ import (
 
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/roles/gateway/intake"
+	"statnet/roles/node"
 	"statnet/roles/node/health"
+	"statnet/store"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -205,4 +208,29 @@ func TestNoFileIsReadBeforeTheLossIsDecided(t *testing.T) {
 		must.Equal(t, w.patchStates()[1].State, "ended")
 		must.OK(t, stop())
 	})
+}
+
+func TestWithoutProofsALostImportWhoseFileIsGoneIsAFault(t *testing.T) {
+	for name, c := range map[string]struct {
+		loss       store.Loss
+		isBackedUp bool
+		want       string
+	}{
+		"it was never imported": {},
+		"the ledger shows it":   {loss: store.Loss{Until: firstEpoch, Leaf: 1 << 20}, want: health.LostImports},
+		"a backup file has it":  {isBackedUp: true, want: health.LostImports},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withLatePatient(t, false, func(t *testing.T, w *gatewayUnderTest) {
+				w.path += ".new"
+				w.build(t, w.config(), w.openStore(t))
+				must.OK(t, w.Store.DecideLoss(c.loss))
+				if w.node = (&node.Node{Config: &config.Node{Dir: t.TempDir()}}); c.isBackedUp {
+					must.OK(t, NoteBackupFile(w.node.Config, "gw.age", BackupFile{Patients: []string{"p-0002"}}))
+				}
+				w.collector = fakeCollector{collector: w.collector, status: intake.Status{Patches: []intake.PatchStatus{{Patient: "p-0002", File: true, State: intake.Failed}}}}
+				must.Equal(t, w.fault(), c.want)
+			})
+		})
+	}
 }

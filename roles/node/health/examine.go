@@ -23,7 +23,7 @@ func Examine(ctx context.Context, n *node.Node, r Roster) *Cluster {
 		return n.Dialer.Server(id).Status(ctx)
 	})
 	c.Issuer, c.Backup = c.AskIssuer(ctx, n)
-	c.examineRecordings(ctx, n, r)
+	c.examineRecordings(ctx, n)
 	c.examinePatients(ctx, n, r)
 	return c
 }

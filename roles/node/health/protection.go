@@ -77,8 +77,7 @@ func (c *Cluster) needsBackup() bool {
 }
 
 // examineRecordings judges the protection of each gateway's recordings.
-func (c *Cluster) examineRecordings(ctx context.Context, n *node.Node, r Roster) {
-	c.excuseSyntheticGateways(r)
+func (c *Cluster) examineRecordings(ctx context.Context, n *node.Node) {
 	if n.Config.Role != config.RoleOperator {
 		c.noteUnprotected()
 		return
@@ -91,18 +90,6 @@ func (c *Cluster) examineRecordings(ctx context.Context, n *node.Node, r Roster)
 		c.askHolder(ctx, n, issuer)
 	}
 	c.judgeRecordings(issuer, time.Now())
-}
-
-// excuseSyntheticGateways completes the missing report of an older build where the roster shows that all its patients are synthetic.
-func (c *Cluster) excuseSyntheticGateways(r Roster) {
-	for i, g := range c.Nodes {
-		if g.Role != config.RoleGateway || !g.Running() || g.protection.State != wire.ProtectionUnknown || !r.isCurrent {
-			continue
-		}
-		if parseNumber(g.Detail["synthetic_patients"]) >= uint64(len(r.cluster.PatientsAt(g.ID()))) {
-			c.Nodes[i].protection.State = wire.ProtectionNeedless
-		}
-	}
 }
 
 // noteUnprotected tells a node that gets no holder's report which gateways call their own recordings unprotected.
@@ -190,6 +177,8 @@ func (c *Cluster) exposure(g Node, holder, issuer string, now time.Time) (cause,
 		return "it has no deposit key", backUp
 	case state == wire.ProtectionOwnDisk:
 		return "every node that could hold its deposits runs on its own machine", "move the gateway or a verifier to another machine, or write deposits: false into the gateway's node.yaml"
+	case !hasAnswered && holder != issuer && !slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Path == holder }):
+		return holder + ", which held its deposits, has left the roster", awaitNewSeries
 	case !hasAnswered:
 		return holder + ", which holds its deposits, does not answer", "on the machine of " + path.Base(holder) + ": sudo statnet doctor"
 	case r.Refused[id] != "":

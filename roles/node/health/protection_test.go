@@ -46,6 +46,7 @@ func TestStatusIsHealthyOnlyIfRealRecordingsAreProtected(t *testing.T) {
 		"stale at a verifier":       {wire.ProtectionHeld, testHolder, reports{testHolder: heldSince(21 * time.Minute)}, cli.Unavailable, "at verifier/v2 is from 2026-12-01T02:39:00Z, 21 minutes ago"},
 		"the holder has lost them":  {wire.ProtectionHeld, testHolder, reports{testHolder: {}}, cli.Unavailable, "verifier/v2 has no deposits"},
 		"the holder is silent":      {wire.ProtectionHeld, testIssuer, nil, cli.Unavailable, "does not answer"},
+		"the holder has left":       {wire.ProtectionHeld, "verifier/v9", nil, cli.Unavailable, "verifier/v9, which held its deposits, has left the roster"},
 		"refused":                   {wire.ProtectionFailing, testHolder, reports{testHolder: full}, cli.Unavailable, "verifier/v2 has refused a deposit: full"},
 		"damaged":                   {wire.ProtectionHeld, testHolder, reports{testHolder: damaged}, cli.Unavailable, "a file is missing"},
 		"the last one has failed":   {wire.ProtectionFailing, testIssuer, reports{testIssuer: heldSince(0)}, cli.Unavailable, "its deposits fail"},
