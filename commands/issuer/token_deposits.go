@@ -21,7 +21,8 @@ func warnOfDeposits(ctx context.Context, w io.Writer, n *node.Node, j wire.JoinR
 	report := askForBackupReport(ctx, n)
 	warn := func(gateway, consequence string) {
 		if has := describeDeposits(report, gateway); has != "" {
-			fmt.Fprintf(w, "warning: %s. If its card has died, do not use this token, but run on the new card: sudo statnet restore FILE\n%s\n", has, consequence)
+			fmt.Fprintf(w, "warning: %s. If its card has died, run on the new card: sudo statnet restore FILE\n"+
+				"Use this token there only with --again, if the restored certificate has expired.\n%s\n", has, consequence)
 		}
 	}
 	warn(id, fmt.Sprintf("A card that is enrolled instead starts without the recordings, and those deposits are deleted %d days after its approval.", backup.FormerDays))

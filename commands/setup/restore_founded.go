@@ -14,29 +14,37 @@ import (
 )
 
 // placeOf returns where the node that is unpacked in folder is restored. A node of a founded machine
-// returns to the folder that statnet up runs, and any other goes to usual. named is --config.
+// returns to the folder that statnet up runs, and any other goes to named, which is --config, or else to usual.
 func placeOf(folder, named string, usual target) (target, error) {
 	n, err := config.ReadNode(filepath.Join(folder, provision.NodeFile))
 	if err != nil {
 		return usual, nil // install reports a faulty file
 	}
-	if cluster := studyOf(n, named); cluster != "" {
-		return foundedTarget(cluster, n)
-	}
 	isOurs := func(cluster string) bool {
 		return haveSameContent(filepath.Join(cluster, filepath.Base(n.Genesis)), n.Genesis)
 	}
-	if cluster := filepath.Dir(filepath.Dir(named)); filepath.Base(cluster) == nodeconfig.ClusterDir {
+	if named != "" {
+		cluster, file := filepath.Dir(filepath.Dir(named)), filepath.Join(filepath.Dir(named), provision.NodeFile)
 		_, gone := os.Stat(filepath.Join(cluster, provision.WardFile))
-		switch file := filepath.Join(cluster, n.ID, provision.NodeFile); {
-		case gone == nil && !nodeconfig.IsFounded(filepath.Dir(cluster)):
-			return usual, nil
-		case gone == nil && !isOurs(cluster):
+		there, unreadable := config.ReadNode(file)
+		isOfUp := filepath.Base(cluster) == nodeconfig.ClusterDir
+		if isOfUp || unreadable == nil && there.Path() != n.Path() {
+			file = filepath.Join(cluster, n.ID, provision.NodeFile)
+		}
+		switch {
+		case isOfUp && gone == nil && !isOurs(cluster):
 			return usual, cli.Usagef("name the folder of its own cluster", "--config %s: belongs to another cluster than the backup of %s", named, n.Path())
 		case filepath.Clean(named) != file:
 			return usual, cli.Usagef("the same command with --config "+cli.QuotePath(file), "--config %s: the backup holds %s", named, n.Path())
 		}
-		return foundedTarget(cluster, n)
+		to, err := targetIn(filepath.Dir(file))
+		if to.dir == usual.dir {
+			return usual, err
+		}
+		return to, err
+	}
+	if cluster := studyOf(n); cluster != "" {
+		return targetIn(filepath.Join(cluster, n.ID))
 	}
 	if n.Role == config.RoleQuerier { // up does not run it
 		return usual, nil
@@ -45,14 +53,14 @@ func placeOf(folder, named string, usual target) (target, error) {
 	beside, _ := filepath.Glob(filepath.Join("*", nodeconfig.ClusterDir)) // the pattern is valid
 	for _, cluster := range append(beside, nodeconfig.ClusterDir, filepath.Join(nodeconfig.SystemWard, nodeconfig.ClusterDir)) {
 		if isOurs(cluster) && slices.ContainsFunc(founding.NodesIn(filepath.Dir(cluster)), isThisNode) {
-			return foundedTarget(cluster, n)
+			return targetIn(filepath.Join(cluster, n.ID))
 		}
 	}
 	return usual, nil
 }
 
-func foundedTarget(cluster string, n *config.Node) (target, error) {
-	dir, err := filepath.Abs(filepath.Join(cluster, n.ID))
+func targetIn(folder string) (target, error) {
+	dir, err := filepath.Abs(folder)
 	return target{dir: dir, data: filepath.Join(dir, "data"), isFounded: true}, err
 }
 

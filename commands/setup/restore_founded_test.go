@@ -2,10 +2,13 @@ package setup
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -117,4 +120,35 @@ func TestAVerifierReturnsAsTheManualSays(t *testing.T) {
 		must.Contains(t, describeLoss(n), want)
 		must.Equal(t, chain.IsReturning(n.DataDir), true)
 	}
+}
+
+func TestARestoreGoesToTheFolderOfConfig(t *testing.T) {
+	nodes := write(t)
+	for _, id := range []string{"gw-1", "dr-a"} {
+		path, passphrase := backedUp(t, filepath.Join(nodes, id))
+		for _, dir := range []string{filepath.Join(nodes, id), filepath.Join(t.TempDir(), "absent")} {
+			advice, err := restoreWith(t, backupFile{path, passphrase}, filepath.Join(dir, "node.yaml"))
+			must.OK(t, err)
+			must.Contains(t, advice, filepath.Join(filepath.Base(dir), "node.yaml"))
+			must.Equal(t, readNode(t, dir).ID, id)
+		}
+		_, err := restoreWith(t, backupFile{path, passphrase}, filepath.Join(nodes, "s1", "node.yaml"))
+		must.Equal(t, cli.CodeOf(err), cli.Usage)
+	}
+}
+
+func TestANodeWithAnExpiredCertificateIsInstalledAndToldTheRemedy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, err := provision.Write(filepath.Join(t.TempDir(), "c"), provision.Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1, BasePort: 1, Validity: time.Hour})
+		must.OK(t, err)
+		for id, then := range map[string]string{"gw-1": "then the same statnet restore again", "s1": "then statnet server --config"} {
+			file, passphrase := backedUp(t, filepath.Join(w.Dir, id))
+			time.Sleep(2 * time.Hour)
+			_, to, err := restored(t, file, passphrase)
+			e, ok := errors.AsType[*cli.Error](err)
+			must.Equal(t, ok, true)
+			must.Contains(t, e.What, "is installed", "its certificate has expired")
+			must.Contains(t, e.Next, "--again --config "+cli.QuotePath(readNode(t, to.dir).File), then)
+		}
+	})
 }

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -66,7 +67,7 @@ func (r *gatewayRestore) run(ctx context.Context) (*config.Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := r.stageRecordings(card.Node); err != nil || !isWardGateway(r.brought) {
+	if err := cmp.Or(r.stageRecordings(card.Node), checkExpiry(r.to, "the same statnet restore again")); err != nil || !isWardGateway(r.brought) {
 		return card.Node, err
 	}
 	if err := r.writeAssignments(ctx, card); err != nil {

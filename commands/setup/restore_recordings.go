@@ -106,13 +106,10 @@ func refuseStore(ctx context.Context, file string, card *config.Node) error {
 		"restore %s: %s is installed, and has its own recordings", file, card.Path())
 }
 
-// studyOf returns the folder of the nodes of the study on this computer to which a gateway belongs, or "". named is --config.
-func studyOf(n *config.Node, named string) string {
+// studyOf returns the folder of the nodes of the study on this computer to which a gateway belongs, or "".
+func studyOf(n *config.Node) string {
 	clusters, _ := filepath.Glob(filepath.Join("*", nodeconfig.ClusterDir)) // the pattern is valid
-	if clusters = append(clusters, nodeconfig.ClusterDir); named != "" {
-		clusters = []string{filepath.Dir(filepath.Dir(named))}
-	}
-	for _, cluster := range clusters {
+	for _, cluster := range append(clusters, nodeconfig.ClusterDir) {
 		_, err := os.Stat(filepath.Join(cluster, nodeconfig.ResearchMark))
 		isOurs := err == nil && haveSameContent(filepath.Join(cluster, filepath.Base(n.Genesis)), n.Genesis)
 		if isOurs && n.Role == config.RoleGateway && !slices.ContainsFunc(n.Patches, config.Patch.Radio) && !nodeconfig.IsFounded(filepath.Dir(cluster)) {
@@ -126,7 +123,7 @@ func studyOf(n *config.Node, named string) string {
 func (t target) isStudyWithoutBackup() bool {
 	ward := filepath.Dir(filepath.Dir(t.dir))
 	dir, err := nodeconfig.BackupDirOf(ward)
-	return t.isFounded && !nodeconfig.IsFounded(ward) && err == nil && dir == ""
+	return t.isFounded && filepath.Base(filepath.Dir(t.dir)) == nodeconfig.ClusterDir && !nodeconfig.IsFounded(ward) && err == nil && dir == ""
 }
 
 // removeErased removes the patches of erased patients, which an old file brings back unless a deposit has a newer list.
