@@ -9,7 +9,6 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/roles/node"
 	"statnet/roles/node/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -31,7 +30,7 @@ func TestOperatorsDashboardAdoptsTheIssuersCertificate(t *testing.T) {
 		issuer.Life = n.Config.Issuer.Validity.Std()
 		chain, err := issuer.IssueSince(n.Credentials.Identity, n.Credentials.Key().Public(), time.Now(), time.Now())
 		must.OK(t, err)
-		testkit.Write(t, filepath.Join(n.Config.DataDir, node.RenewedFile), chain)
+		testkit.Write(t, filepath.Join(n.Config.DataDir, pki.RenewedFile), chain)
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		must.Equal(t, n.Credentials.Expires().After(first), true)

@@ -34,7 +34,7 @@ func oneLine(err error) string { return strings.Join(strings.Fields(err.Error())
 func (d *Doctor) checkCertificate() Line {
 	const check = "certificate"
 	// Check the certificate that the node would load. It stores renewed ones in data_dir.
-	file := pki.NewestCertificateFile(d.Node.Keys.Certificate, filepath.Join(d.Node.DataDir, node.RenewedFile))
+	file := pki.NewestCertificateFile(d.Node.Keys.Certificate, filepath.Join(d.Node.DataDir, pki.RenewedFile))
 	data, err := os.ReadFile(file)
 	if err != nil {
 		return Line{Fail, check, oneLine(err), "ask the operator for the node's certificate"}

@@ -16,7 +16,6 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/roles/node"
 	"statnet/roles/node/nodeconfig"
 )
 
@@ -95,6 +94,6 @@ func renewOwnCertificate(root *pki.CA, setup *nodeconfig.Setup) error {
 	if err != nil {
 		return err
 	}
-	file := filepath.Join(c.DataDir, node.RenewedFile)
+	file := filepath.Join(c.DataDir, pki.RenewedFile)
 	return errors.Join(disk.MakeFolder(c.DataDir), disk.WriteFile(file, chain), disk.LikeFolder(file), disk.KeepOwner(c.Issuer.Dir))
 }

@@ -18,7 +18,6 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/roles/issuer"
-	"statnet/roles/node"
 	"statnet/roles/node/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -187,7 +186,7 @@ func TestAnswersThatDoNotFit(t *testing.T) {
 	if _, err := Again(t.Context(), l.token, cfg); cli.CodeOf(err) != cli.VerificationFailed {
 		t.Errorf("another's certificate for a node that was away: %v, want exit code 5", err)
 	}
-	if _, err := os.Stat(filepath.Join(cfg.DataDir, node.RenewedFile)); !errors.Is(err, os.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(cfg.DataDir, pki.RenewedFile)); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("it is kept: %v", err)
 	}
 }

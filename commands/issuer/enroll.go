@@ -256,7 +256,7 @@ func Again(ctx context.Context, t *pki.Token, cfg *config.Node) (*Outcome, error
 	if !bytes.Contains(root, bytes.TrimSpace(got.Root)) {
 		return nil, badResponseError(t.Identity, fmt.Errorf("the token's root certificate is not in %s", cfg.Keys.Root))
 	}
-	file := filepath.Join(cfg.DataDir, node.RenewedFile)
+	file := filepath.Join(cfg.DataDir, pki.RenewedFile)
 	if err := errors.Join(disk.MakeFolder(cfg.DataDir), disk.WriteFile(file, got.Certificate), disk.LikeFolder(file)); err != nil {
 		return nil, err
 	}

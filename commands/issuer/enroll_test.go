@@ -205,7 +205,7 @@ func TestEnrollAgain(t *testing.T) {
 	if err != nil || !bytes.Equal(before, after) || out.Propose != "" {
 		t.Errorf("the given certificate changed, or %v, or a proposal is wanted: %q", err, out.Propose)
 	}
-	if _, err := pki.LoadCredentials(filepath.Join(cfg.DataDir, node.RenewedFile), cfg.Keys.TLSKeyFile, cfg.Keys.Root); err != nil {
+	if _, err := pki.LoadCredentials(filepath.Join(cfg.DataDir, pki.RenewedFile), cfg.Keys.TLSKeyFile, cfg.Keys.Root); err != nil {
 		t.Error(err)
 	}
 	if _, err := Again(t.Context(), o.token(t, "gateway/gw-9"), cfg); cli.CodeOf(err) != cli.Usage {

@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"statnet/config"
+	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/host"
-	"statnet/roles/node"
 	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
@@ -95,7 +95,7 @@ func TestNoBackupWithoutTheNewestCertificate(t *testing.T) {
 func TestBackupHasTheRenewedCertificate(t *testing.T) {
 	folder := filepath.Join(write(t), "gw-1")
 	chain := testkit.Read(t, folder, "node.pem")
-	hasRun(t, folder, node.RenewedFile, string(chain))
+	hasRun(t, folder, pki.RenewedFile, string(chain))
 	testkit.Write(t, filepath.Join(folder, "node.pem"), "ended")
 	file, passphrase := backedUp(t, folder)
 	_, to, err := restored(t, file, passphrase)

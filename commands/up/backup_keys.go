@@ -8,6 +8,7 @@ import (
 
 	"statnet/chain"
 	"statnet/config"
+	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/roles/node"
@@ -36,7 +37,7 @@ func (w *ward) saveKeys(folder backup.Folder, passphrase backup.Secret) error {
 		if err := checkKeysOf(n); err != nil {
 			return err
 		}
-		paths = append(append(paths, backup.KeyFilesOf(n)...), filepath.Join(n.DataDir, node.RenewedFile), filepath.Join(n.DataDir, chain.InstanceFile))
+		paths = append(append(paths, backup.KeyFilesOf(n)...), filepath.Join(n.DataDir, pki.RenewedFile), filepath.Join(n.DataDir, chain.InstanceFile))
 		if n.Issuer.On() {
 			paths = append(paths, filepath.Join(n.Dir, backup.KeyFile))
 		}

@@ -9,7 +9,6 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/disk"
-	"statnet/roles/node"
 	"statnet/roles/node/clock"
 )
 
@@ -39,7 +38,7 @@ func renewCertificate(n *config.Node, by config.Issuer, known, now time.Time) (r
 	if now.Before(known) {
 		now = known
 	}
-	file := filepath.Join(n.DataDir, node.RenewedFile)
+	file := filepath.Join(n.DataDir, pki.RenewedFile)
 	creds, err := pki.LoadEvenIfExpired(pki.NewestCertificateFile(n.Keys.Certificate, file), n.Keys.TLSKeyFile, n.Keys.Root, func() time.Time { return now })
 	if err != nil || now.Before(creds.RenewAt()) {
 		return false, err

@@ -91,7 +91,7 @@ type credentialsLoader func(certFile, keyFile, rootFile string, now func() time.
 func (n *Node) openIdentity(load credentialsLoader) error {
 	keys := n.Config.Keys
 	n.Clock = clock.Open(n.Config.DataDir)
-	renewed := filepath.Join(n.Config.DataDir, RenewedFile)
+	renewed := filepath.Join(n.Config.DataDir, pki.RenewedFile)
 	n.renewedErr = pki.CheckRenewedFile(renewed)
 	creds, err := load(pki.NewestCertificateFile(keys.Certificate, renewed), keys.TLSKeyFile, keys.Root, n.Clock.Now)
 	if errors.Is(err, pki.ErrExpired) {

@@ -11,10 +11,10 @@ import (
 	"syscall"
 	"testing"
 
+	"statnet/crypto/pki"
 	"statnet/test/testkit"
 
 	"statnet/chain"
-	"statnet/roles/node"
 	"statnet/roles/node/provision"
 	"statnet/test/must"
 )
@@ -42,7 +42,7 @@ func TestACommandWithSudoKeepsTheOwner(t *testing.T) {
 // certificate is used.
 func TestACertificateThatCannotBeReadIsReported(t *testing.T) {
 	f := read(t, write(t, provision.Spec{}), "gw-1")
-	file := filepath.Join(f.Node.DataDir, node.RenewedFile)
+	file := filepath.Join(f.Node.DataDir, pki.RenewedFile)
 	must.OK(t, errors.Join(os.MkdirAll(f.Node.DataDir, 0o700), os.WriteFile(file, []byte("torn"), 0o600)))
 	var said testkit.Log
 	_, err := f.Open(t, &said)

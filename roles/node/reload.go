@@ -123,7 +123,7 @@ func (n *Node) prepareRole(next *config.Node) (apply func(context.Context) error
 
 // reloadCertificate switches to the certificate that is now in the files, if it has changed.
 func (n *Node) reloadCertificate(is *config.Node) error {
-	file := pki.NewestCertificateFile(is.Keys.Certificate, filepath.Join(n.Config.DataDir, RenewedFile))
+	file := pki.NewestCertificateFile(is.Keys.Certificate, filepath.Join(n.Config.DataDir, pki.RenewedFile))
 	chain, err := os.ReadFile(file)
 	if err != nil {
 		return fmt.Errorf("keys.certificate: %w", err)

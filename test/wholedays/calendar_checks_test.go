@@ -14,7 +14,6 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/roles/node"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -198,7 +197,7 @@ func (c *calendar) checkRenewals() {
 		must.OK(c.t, err)
 		var creds pki.Credentials
 		isRenewed := func() bool {
-			creds, err = pki.LoadCredentialsAt(filepath.Join(n.DataDir, node.RenewedFile), n.Keys.TLSKeyFile, n.Keys.Root, func() time.Time { return dateOf(3661) })
+			creds, err = pki.LoadCredentialsAt(filepath.Join(n.DataDir, pki.RenewedFile), n.Keys.TLSKeyFile, n.Keys.Root, func() time.Time { return dateOf(3661) })
 			return err == nil
 		}
 		switch {
