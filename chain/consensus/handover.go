@@ -47,10 +47,10 @@ func (n *Node) missingFromHandover() (ids []string) {
 
 // fetchNoteIfAwaited asks peer id for its newest note while a handover keeps this node from
 // signing. A new verifier has seen no earlier handover cosigned, and if the next checkpoint needs
-// its signature, no peer has a newer note to push.
+// its signature, no peer has a newer note to push. Nor does a peer push again what a former disk has received.
 func (n *Node) fetchNoteIfAwaited(ctx context.Context, id string) {
 	n.replica.RLock()
-	awaits := n.awaitsHandover(n.replica.Tree.Size())
+	awaits := n.awaitsHandover(n.replica.Tree.Size()) || n.stage() == stageCheckpoint
 	n.replica.RUnlock()
 	if !awaits {
 		return

@@ -107,3 +107,21 @@ func TestARestoreStopsNoRunningVerifier(t *testing.T) {
 	h.eventually("the spare's refusal", func() bool { return strings.Contains(spare.Status().Returning, "v3 itself still runs") })
 	h.isWhole(3)
 }
+
+// Every CUT then needs the reading of the returning verifier, and that needs the note which its former disk has received.
+func TestAReturnEndsWhileAnotherVerifierWithholdsItsClock(t *testing.T) {
+	var holds atomic.Bool
+	h := withHistory(t, threeOfFour, func(c *Config) {
+		c.MayClaim = func() error {
+			if c.ID == "v1" && holds.Load() {
+				return errDown
+			}
+			return nil
+		}
+	})
+	holds.Store(true)
+	h.isWhole(3)
+	h.all("a quiet ledger", func(n *Node) bool { return n.Status().Cosigned == n.Size() })
+	h.loseDisk("v4")
+	h.returns("v4")
+}
