@@ -58,18 +58,26 @@ func (w *ward) openOperator() (*node.Node, error) {
 
 // checkSilent returns an error if one of its nodes answers with a certificate of this ward.
 func (f formerComputer) checkSilent(ctx context.Context) error {
-	limited, cancel := context.WithTimeout(ctx, answerWait)
-	defer cancel()
-	answers := make([]bool, len(f.nodes))
-	var asking sync.WaitGroup
-	for i, m := range f.nodes {
-		asking.Go(func() { answers[i] = f.provesIdentity(limited, m) })
-	}
-	asking.Wait()
-	if i := slices.Index(answers, true); i >= 0 {
-		return f.stillRuns(fmt.Sprintf("%s answers at %s with the ward's certificate", f.nodes[i].Path(), f.nodes[i].Address))
+	if m, answers := f.firstToAnswer(ctx); answers {
+		return f.stillRuns(fmt.Sprintf("%s answers at %s with the ward's certificate", m.Path(), m.Address))
 	}
 	return ctx.Err()
+}
+
+// firstToAnswer returns a node that proves its identity at its address.
+func (f formerComputer) firstToAnswer(ctx context.Context) (m config.Member, answers bool) {
+	limited, cancel := context.WithTimeout(ctx, answerWait)
+	defer cancel()
+	proven := make([]bool, len(f.nodes))
+	var asking sync.WaitGroup
+	for i, m := range f.nodes {
+		asking.Go(func() { proven[i] = f.provesIdentity(limited, m) })
+	}
+	asking.Wait()
+	if i := slices.Index(proven, true); i >= 0 {
+		return f.nodes[i], true
+	}
+	return m, false
 }
 
 // provesIdentity needs only the TLS handshake, which a node completes even while it holds or refuses this operator.

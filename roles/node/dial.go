@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"statnet/chain"
 	"statnet/config"
 	"statnet/roles/node/nodeconfig"
 	"statnet/wire"
@@ -36,6 +37,9 @@ func (n *Node) Dial(ctx context.Context, address string) (net.Conn, error) {
 // computer is exempt: its name must decide between the former computer and a restored one.
 func (n *Node) isOwn(address string) bool {
 	if config.ListenAt(address) == address || len(n.Cluster.SharedComputer) > 0 {
+		return false
+	}
+	if address == addresses(n.Cluster)[n.Config.Path()] && chain.IsReturning(n.Config.DataDir) { // it asks whether its former disk still runs
 		return false
 	}
 	n.own.once.Do(func() {

@@ -223,6 +223,9 @@ func TestThreeHospitalsFoundAStudy(t *testing.T) {
 		}
 	}
 	checkSums()
+	spare := newParty(t, 5)
+	spare.restore(papers[c], filepath.Join(a.dir, "study/operator/data"))
+	spare.shows("error: --restore: verifier/v3 still runs at 10.77.0.3:…")
 	for _, lost := range []struct {
 		party  *party
 		holder string
@@ -246,12 +249,17 @@ func (p *party) loseDiskAndRestore(paper, holder string) {
 	must.OK(p.t, p.process.Signal(syscall.SIGINT))
 	testkit.Eventually(p.t, "up ends", p.hasEnded)
 	must.OK(p.t, errors.Join(os.RemoveAll(p.dir), os.Mkdir(p.dir, 0o700)))
+	p.restore(paper, holder)
+	p.shows("ready:")
+}
+
+// restore starts the command on a machine's paper, and types its passphrase.
+func (p *party) restore(paper, holder string) {
 	remedy := remedyPattern.FindStringSubmatch(paper)
 	testkit.Write(p.t, filepath.Join(p.dir, filepath.Base(remedy[1])), string(testkit.Read(p.t, filepath.Join(holder, remedy[1]))))
 	p.start(remedy[2])
 	_, err := io.WriteString(p.keyboard, passphrasePattern.FindStringSubmatch(paper)[1]+"\n")
 	must.OK(p.t, err)
-	p.shows("ready:")
 }
 
 // result repeats a query while it is refused, as it is until the gateways have imported their files.
