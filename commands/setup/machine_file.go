@@ -45,8 +45,17 @@ func protectMachine(ctx context.Context, s *nodeconfig.Setup, passphrase backup.
 		return err
 	}
 	fmt.Fprintf(out, "This passphrase now also opens the machine's file. %s\n", machine.Remedy())
-	if err := handOn(ctx, machine.Nodes[0], s); err != nil {
-		fmt.Fprintf(out, "note: no other machine has confirmed that it holds that file (%v). The node tries again while it runs\n", err)
+	ctx, cancel := context.WithTimeout(ctx, wardWait)
+	defer cancel()
+	unsent := handOn(ctx, machine.Nodes[0], s)
+	for _, n := range machine.Nodes[1:] {
+		_ = handOn(ctx, n, s) // it replaces the copy under that node's name; the node may have left the roster
+	}
+	switch {
+	case unsent != nil:
+		fmt.Fprintf(out, "note: no other machine has confirmed that it holds that file (%v). The node tries again while it runs\n", unsent)
+	case machine.Nodes[0].Issuer.On():
+		fmt.Fprintln(out, "note: the other machines fetch that file within a minute, which statnet status confirms")
 	}
 	return nil
 }
@@ -57,7 +66,5 @@ func handOn(ctx context.Context, carrier *config.Node, s *nodeconfig.Setup) erro
 		return err
 	}
 	defer n.Close()
-	ctx, cancel := context.WithTimeout(ctx, wardWait)
-	defer cancel()
 	return n.ExchangeMachineFiles(ctx)
 }

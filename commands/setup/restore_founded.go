@@ -24,12 +24,18 @@ func placeOf(folder, named string, usual target) (target, error) {
 		return haveSameContent(filepath.Join(cluster, filepath.Base(n.Genesis)), n.Genesis)
 	}
 	if named != "" {
+		if filepath.Ext(named) != filepath.Ext(provision.NodeFile) { // it names the node's folder
+			named = filepath.Join(named, provision.NodeFile)
+		}
 		cluster, file := filepath.Dir(filepath.Dir(named)), filepath.Join(filepath.Dir(named), provision.NodeFile)
 		_, gone := os.Stat(filepath.Join(cluster, provision.WardFile))
 		there, unreadable := config.ReadNode(file)
 		isOfUp := filepath.Base(cluster) == nodeconfig.ClusterDir
 		if isOfUp || unreadable == nil && there.Path() != n.Path() {
 			file = filepath.Join(cluster, n.ID, provision.NodeFile)
+		}
+		if _, err := os.Stat(filepath.Join(filepath.Dir(named), provision.WardFile)); err == nil { // the folder of a whole cluster
+			file = filepath.Join(filepath.Dir(named), n.ID, provision.NodeFile)
 		}
 		switch {
 		case isOfUp && gone == nil && !isOurs(cluster):

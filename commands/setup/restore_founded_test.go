@@ -132,7 +132,11 @@ func TestARestoreGoesToTheFolderOfConfig(t *testing.T) {
 			must.Contains(t, advice, filepath.Join(filepath.Base(dir), "node.yaml"))
 			must.Equal(t, readNode(t, dir).ID, id)
 		}
-		_, err := restoreWith(t, backupFile{path, passphrase}, filepath.Join(nodes, "s1", "node.yaml"))
+		folder := filepath.Join(t.TempDir(), id)
+		_, err := restoreWith(t, backupFile{path, passphrase}, folder)
+		must.OK(t, err)
+		must.Equal(t, readNode(t, folder).ID, id)
+		_, err = restoreWith(t, backupFile{path, passphrase}, filepath.Join(nodes, "s1", "node.yaml"))
 		must.Equal(t, cli.CodeOf(err), cli.Usage)
 	}
 }

@@ -41,7 +41,8 @@ func reportProtection(n *node.Node, to *node.Depository, gateway func() *Gateway
 			p.Holder, isHere = to.Holder()
 		}
 		p.IsLocal = isBesideIssuer && !slices.ContainsFunc(n.Live().Verifiers, n.IsApartFromIssuer)
-		if p.State = wire.ProtectionOff; n.Config.Deposits.On() {
+		p.State = wire.ProtectionOff
+		if _, err := keyUnlessOptedOut(n.Config); !errors.Is(err, errOptedOut) {
 			p.State = gateway().depositor.protection(isHere)
 		}
 		return p
@@ -72,8 +73,8 @@ func (d *depositor) protection(isHere bool) wire.ProtectionState {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch {
-	case errors.Is(d.seriesFault, errOptedOut):
-		return wire.ProtectionOff
+	case errors.Is(d.seriesFault, errOptedOut): // that has just ended
+		return wire.ProtectionPending
 	case errors.Is(d.seriesFault, errNoDepositKey):
 		return wire.ProtectionNoKey
 	case isHere:

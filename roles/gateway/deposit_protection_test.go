@@ -129,7 +129,9 @@ func TestAnOptOutStopsTheNextDeposit(t *testing.T) {
 			before := w.heldBy(g).Count
 			g.depositor.seriesFault = w.tryDeposit(g)
 			must.Equal(w.t, w.heldBy(g).Count > before, wantsDeposit)
-			must.Equal(w.t, g.depositor.protection(false) == wire.ProtectionOff, value == "false")
+			g.depositor.seriesFault = nil // the report must not wait for the next attempt
+			report := reportProtection(&node.Node{Config: n}, nil, func() *Gateway { return g.Gateway })()
+			must.Equal(w.t, report.State == wire.ProtectionOff, value == "false")
 		}
 	})
 }

@@ -77,7 +77,7 @@ func (d *depositor) followSeries(ctx context.Context) error {
 		case hasUploaded: // it may fail each time after a gigabyte, as on a full disk
 			pause, wake = min(depositRetry<<min(failures, 10), wholeRetry), nil
 			failures++
-		case errors.Is(err, errNoDepositKey):
+		case errors.Is(err, errNoDepositKey), errors.Is(err, errOptedOut):
 			pause = depositPoll
 		default:
 			pause, wake = depositRetry, nil

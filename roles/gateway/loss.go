@@ -99,6 +99,16 @@ func (g *Gateway) hasLostImports() bool {
 	return slices.ContainsFunc(patches, g.isLostImport) || slices.ContainsFunc(patches, g.isUnrepeatedImport)
 }
 
+// hasNoImport reports whether all patches are files that have failed, and the store has nothing of them. That may be
+// a loss of which there is no evidence.
+func (g *Gateway) hasNoImport() bool {
+	patches := g.collector.Status().Patches
+	return len(patches) > 0 && !slices.ContainsFunc(patches, func(p intake.PatchStatus) bool {
+		state, _ := g.Store.State(p.Patient)
+		return !p.File || p.State != intake.Failed || len(state) > 0
+	})
+}
+
 // lastAccepted returns the epoch of the gateway's newest accepted SAMPLE, or 0. A ledger that awaits
 // its upgrade has such SAMPLEs too, although the gateway adds none to it.
 func lastAccepted(ledger Ledger, fetch func() (uint64, []Committed, error)) (last uint64, err error) {

@@ -216,9 +216,9 @@ func TestWithoutProofsALostImportWhoseFileIsGoneIsAFault(t *testing.T) {
 		isBackedUp bool
 		want       string
 	}{
-		"it was never imported": {},
-		"the ledger shows it":   {loss: store.Loss{Until: firstEpoch, Leaf: 1 << 20}, want: health.LostImports},
-		"a backup file has it":  {isBackedUp: true, want: health.LostImports},
+		"nothing shows it":     {want: health.NoImport},
+		"the ledger shows it":  {loss: store.Loss{Until: firstEpoch, Leaf: 1 << 20}, want: health.LostImports},
+		"a backup file has it": {isBackedUp: true, want: health.LostImports},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withLatePatient(t, false, func(t *testing.T, w *gatewayUnderTest) {

@@ -123,17 +123,23 @@ func (m *machineFiles) addReport(detail map[string]string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	roster, ward, taken := m.node.Live(), nodeconfig.WardOf(m.node.Config.Dir), m.taken()
-	files := slices.DeleteFunc(m.files(), func(f memberFile) bool { return f.isHere && !bytes.Contains(taken, f.takenLine()) })
+	files := m.files()
 	var report []health.HeldMachine
 	for _, machine := range founding.MachinesNow(ward, roster) {
-		held := health.HeldMachine{UnprotectedMachine: describe(machine, ward), IsHeld: true}
+		held, isSealed := health.HeldMachine{UnprotectedMachine: describe(machine, ward), IsHeld: true}, true
 		for _, n := range machine.Nodes {
 			at := slices.IndexFunc(files, func(f memberFile) bool { return f.Has(keyLinesOf(n, roster)) })
-			if at < 0 {
+			switch {
+			case at < 0:
+				held.IsHeld, isSealed = false, false
+			case files[at].isHere && !bytes.Contains(taken, files[at].takenLine()):
 				held.IsHeld = false
-			} else if files[at].Has(backup.OptOutLine(n.Path())) {
+			case files[at].Has(backup.OptOutLine(n.Path())):
 				held.OptedOut = append(held.OptedOut, n.Path())
 			}
+		}
+		if isSealed && !held.IsHeld {
+			held.Remedy = "statnet status, in a minute; a node of another machine fetches the file, if it runs statnet 0.12 or later"
 		}
 		report = append(report, held)
 	}
