@@ -1,6 +1,6 @@
 package seeded
 
-// returnFaults concern a verifier's return from its backup file, and its former disk.
+// returnFaults concern a verifier's return from its machine's file, and its former disk.
 var returnFaults = []Fault{
 	{"a return goes on without a silent verifier", "chain/consensus",
 		"case len(waits) > 0:", "case len(waits) > 1:", "chain/consensus", "TestAReturnLosesNoCommittedRecord"},
@@ -10,6 +10,8 @@ var returnFaults = []Fault{
 		"return !needsAll(p)", "return false", "chain/consensus", "TestWhatAReturningVerifierMaySign"},
 	{"a reading after a return needs no checkpoint", "chain/consensus",
 		"(last == 0 || !awaitsNote)", "(true || !awaitsNote)", "chain/consensus", "TestAfterAReturnAReadingFollowsOnlyACosignedCut"},
+	{"a machine's file on the issuer's own disk counts as held", "roles/issuer",
+		"case files[at].isHere && ", "case false && files[at].isHere && ", "commands/issuer", "TestAMachineIsProtectedOnceAnotherHoldsItsKeys"},
 	{"a return votes", "chain/consensus",
 		"\t\tif n.abstains() {\n\t\t\treturn errAbstains", "\t\tif false {\n\t\t\treturn errAbstains", "chain/consensus", "TestWhatAReturningVerifierMaySign"},
 	{"a return's former disk takes part in Raft", "chain/consensus",
