@@ -221,6 +221,9 @@ type peers struct {
 }
 
 func (p *peers) call(ctx context.Context, id, method string, q Request) (Reply, error) {
+	if p.to[id] == nil { // a returning verifier calls its own address
+		return Reply{}, errors.New("no link to " + id)
+	}
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	return p.to[id].call(ctx, method, q)

@@ -54,6 +54,6 @@ func TestImportingGateway(t *testing.T) {
 
 	// The gateway is still searching for QRS complexes. It now finds the file cut off, and gives it up.
 	must.OK(t, os.Truncate(signal, 0))
-	awaitStatus(0, "")
+	awaitStatus(7, "cause: gateway/gw-2 has no recordings")
 	c.Query(t, 7, "have no heartbeats in this window", append(ask, "--patient", "p-0004")...)
 }
