@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"io/fs"
@@ -42,6 +43,7 @@ func practisingDoctor(t *testing.T) (folder string) {
 func restoreTo(file, passphrase string, to target) (string, error) {
 	var out strings.Builder
 	cmd := &cobra.Command{}
+	cmd.SetContext(context.Background())
 	cmd.SetIn(strings.NewReader(passphrase))
 	cmd.SetOut(&out)
 	cmd.SetErr(io.Discard)
