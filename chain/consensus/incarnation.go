@@ -228,7 +228,11 @@ func (n *Node) meet(ctx context.Context, who []record.GenesisVerifier) iter.Seq[
 // how a former disk fares that has never been stopped.
 func (n *Node) meetLoop(ctx context.Context) error {
 	for idle := meetEvery; ; idle++ {
-		_, leader := n.raftIfRunning().LeaderWithID()
+		r := n.raftIfRunning()
+		if r == nil {
+			return nil
+		}
+		_, leader := r.LeaderWithID()
 		isUrgent := !n.confirmed.Load() || n.abstains()
 		if isUrgent || leader == "" || idle >= meetEvery {
 			idle = 0
