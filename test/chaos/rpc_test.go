@@ -256,6 +256,12 @@ func (p *peers) Meet(ctx context.Context, id string, standing []byte) ([]byte, e
 	return r.Data, err
 }
 
+// Checkpoint implements consensus.Peers.
+func (p *peers) Checkpoint(ctx context.Context, id string) ([]byte, error) {
+	r, err := p.call(ctx, id, "Status", Request{})
+	return r.Data, err
+}
+
 // FetchLeaves implements consensus.Peers.
 func (p *peers) FetchLeaves(ctx context.Context, id string, from uint64, max int) ([][]byte, error) {
 	r, err := p.call(ctx, id, "Entries", Request{From: from, Max: max})
