@@ -70,7 +70,7 @@ func (w *ward) removeOfflineKeys(dir string, c *console) error {
 	}
 	c.print("%s. Give each officer their own, and keep a second copy of each elsewhere.", moved)
 	if !w.isJustFounded && backup.OwnMachineFile(w.folder(w.operatorID())).Sealed != nil {
-		c.warn("this machine's file still has %s, so whoever keeps its passphrase can get them. To prevent that, each officer makes a new key: see \"Replace an officer's key\" in docs/reference/policy.md", keys)
+		c.warn("this machine's file still has %s, so the holder of its passphrase can recover them. To prevent that, each officer makes a new key: see \"Replace an officer's key\" in docs/reference/policy.md", keys)
 	}
 	return nil
 }

@@ -102,7 +102,7 @@ type memberFile struct {
 
 func (f memberFile) takenLine() []byte { return fmt.Appendf(nil, "%x\n", f.Digest()) }
 
-// files returns the issuer's own file, and then those that members have handed in.
+// files returns the issuer's own file, and then those that members have submitted.
 func (m *machineFiles) files() []memberFile {
 	c := m.node.Config
 	all := []memberFile{{backup.OwnMachineFile(c.Dir), c.ID, true}}

@@ -1,4 +1,4 @@
-// Package backup reads and writes what outlasts a machine: a node's backup file, and the backup folder of a ward.
+// Package backup reads and writes what outlasts a machine: a node's backup file, a [MachineFile], and the backup folder of a ward.
 //
 //	DIR/statnet-backup/
 //	  ward.age       names the ledger         backup key     written by up, repaired by the issuer

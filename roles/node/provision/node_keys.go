@@ -17,7 +17,7 @@ import (
 	"statnet/crypto/pki"
 )
 
-// NewKeys are a new node's keys. They never leave its directory.
+// NewKeys are a new node's keys. They leave its directory only in an encrypted backup.
 type NewKeys struct {
 	TLSKeyFile string
 	TLS        crypto.Signer
