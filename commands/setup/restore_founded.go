@@ -24,7 +24,7 @@ func placeOf(folder, named string, usual target) (target, error) {
 		return haveSameContent(filepath.Join(cluster, filepath.Base(n.Genesis)), n.Genesis)
 	}
 	if named != "" {
-		if filepath.Ext(named) != filepath.Ext(provision.NodeFile) { // it names the node's folder
+		if !slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(named)) { // it names a folder
 			named = filepath.Join(named, provision.NodeFile)
 		}
 		cluster, file := filepath.Dir(filepath.Dir(named)), filepath.Join(filepath.Dir(named), provision.NodeFile)
@@ -34,8 +34,10 @@ func placeOf(folder, named string, usual target) (target, error) {
 		if isOfUp || unreadable == nil && there.Path() != n.Path() {
 			file = filepath.Join(cluster, n.ID, provision.NodeFile)
 		}
-		if _, err := os.Stat(filepath.Join(filepath.Dir(named), provision.WardFile)); err == nil { // the folder of a whole cluster
-			file = filepath.Join(filepath.Dir(named), n.ID, provision.NodeFile)
+		for _, whole := range []string{filepath.Dir(named), filepath.Join(filepath.Dir(named), nodeconfig.ClusterDir)} { // of all nodes, or of statnet up
+			if _, err := os.Stat(filepath.Join(whole, provision.WardFile)); err == nil {
+				file = filepath.Join(whole, n.ID, provision.NodeFile)
+			}
 		}
 		switch {
 		case isOfUp && gone == nil && !isOurs(cluster):

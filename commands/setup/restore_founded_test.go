@@ -136,8 +136,13 @@ func TestARestoreGoesToTheFolderOfConfig(t *testing.T) {
 		_, err := restoreWith(t, backupFile{path, passphrase}, folder)
 		must.OK(t, err)
 		must.Equal(t, readNode(t, folder).ID, id)
-		_, err = restoreWith(t, backupFile{path, passphrase}, filepath.Join(nodes, "s1", "node.yaml"))
-		must.Equal(t, cli.CodeOf(err), cli.Usage)
+		study := t.TempDir()
+		must.OK(t, os.Mkdir(filepath.Join(study, "cluster"), 0o700))
+		testkit.Write(t, filepath.Join(study, "cluster", "ward.yaml"), "")
+		for _, wrong := range []string{filepath.Join(nodes, "s1", "node.yaml"), study, filepath.Join(study, "cluster"), filepath.Join(t.TempDir(), "node.yml")} {
+			_, err = restoreWith(t, backupFile{path, passphrase}, wrong)
+			must.Equal(t, cli.CodeOf(err), cli.Usage)
+		}
 	}
 }
 

@@ -34,7 +34,7 @@ func FindDeposits(n *node.Node) Depository {
 // reportProtection returns a function that tells the server of an opened gateway what protects its recordings. to is nil if the
 // gateway makes no deposits.
 func reportProtection(n *node.Node, to *node.Depository, gateway func() *Gateway) func() wire.Protection {
-	isBesideIssuer := runsBesideIssuer(n.Config.Dir)
+	isBesideIssuer, key := runsBesideIssuer(n.Config.Dir), keyUnlessOptedOut(n.Config)
 	return func() (p wire.Protection) {
 		isHere := false
 		if to != nil {
@@ -42,7 +42,7 @@ func reportProtection(n *node.Node, to *node.Depository, gateway func() *Gateway
 		}
 		p.IsLocal = isBesideIssuer && !slices.ContainsFunc(n.Live().Verifiers, n.IsApartFromIssuer)
 		p.State = wire.ProtectionOff
-		if _, err := keyUnlessOptedOut(n.Config); !errors.Is(err, errOptedOut) {
+		if _, err := key(); !errors.Is(err, errOptedOut) {
 			p.State = gateway().depositor.protection(isHere)
 		}
 		return p

@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"testing"
 	"testing/synctest"
@@ -123,8 +124,8 @@ func TestAnOptOutStopsTheNextDeposit(t *testing.T) {
 	text := string(testkit.Read(t, n.File))
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		must.OK(w.t, g.folder.key.Save(DepositKeyFile(n)))
-		g.DepositKey = func() (backup.Secret, error) { return keyUnlessOptedOut(n) }
 		for value, wantsDeposit := range map[string]bool{"true": true, "false": false, "[": false} {
+			g.DepositKey = keyUnlessOptedOut(n)
 			testkit.Write(w.t, n.File, text+"deposits: "+value+"\n")
 			before := w.heldBy(g).Count
 			g.depositor.seriesFault = w.tryDeposit(g)
@@ -134,4 +135,24 @@ func TestAnOptOutStopsTheNextDeposit(t *testing.T) {
 			must.Equal(w.t, report.State == wire.ProtectionOff, value == "false")
 		}
 	})
+}
+
+// An editor empties or moves the file while it saves.
+func TestOnlyAValidFileEndsAnOptOut(t *testing.T) {
+	dir := wardtest.Write(t, provision.Spec{Gateways: 1, Servers: 1, Verifiers: 1, Patients: 1}).Dir
+	n, err := config.ReadNode(filepath.Join(dir, "gw-1", "node.yaml"))
+	must.OK(t, err)
+	must.OK(t, backup.NewKey().Save(DepositKeyFile(n)))
+	text, key := string(testkit.Read(t, n.File)), keyUnlessOptedOut(n)
+	for _, saved := range []string{text + "deposits: false\n", "", text + "["} {
+		testkit.Write(t, n.File, saved)
+		_, err = key()
+		must.Is(t, err, errOptedOut)
+	}
+	must.OK(t, os.Remove(n.File))
+	_, err = key()
+	must.Is(t, err, errOptedOut)
+	testkit.Write(t, n.File, text)
+	_, err = key()
+	must.OK(t, err)
 }
