@@ -24,10 +24,10 @@ func TestReadAnswer(t *testing.T) {
 		}{
 			{"honest", "", func(*record.Answer) {}},
 			{"declined", "", func(a *record.Answer) {
-				*a = record.Answer{QueryID: id, Outcome: record.DeclinedClock, HomeServer: a.HomeServer}
+				*a = record.Answer{QueryID: id, Outcome: record.DeclinedWindow, HomeServer: a.HomeServer}
 			}},
 			{"declined, from elsewhere", fsm.Malformed, func(a *record.Answer) {
-				*a = record.Answer{QueryID: id, Outcome: record.DeclinedClock, HomeServer: "server/s2"}
+				*a = record.Answer{QueryID: id, Outcome: record.DeclinedWindow, HomeServer: "server/s2"}
 			}},
 			{"to another query", fsm.Malformed, func(a *record.Answer) { a.QueryID = earlier }},
 			{"another home server", fsm.Malformed, func(a *record.Answer) { a.HomeServer = "server/s2" }},

@@ -70,7 +70,7 @@ func TestOpenedCommitments(t *testing.T) {
 	}{
 		{"honest", "", func(*record.Answer) {}},
 		{"declined", "", func(a *record.Answer) {
-			*a = record.Answer{QueryID: id, Outcome: record.DeclinedClock, HomeServer: a.HomeServer}
+			*a = record.Answer{QueryID: id, Outcome: record.DeclinedWindow, HomeServer: a.HomeServer}
 		}},
 		{"an older end", fsm.Malformed, func(a *record.Answer) { a.Opened[1].End = a.Opened[1].Start }},
 		{"another start", fsm.Malformed, func(a *record.Answer) { a.Opened[0].Start[0] ^= 1 }},

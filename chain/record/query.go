@@ -137,11 +137,14 @@ const (
 	DeclinedPolicy   AnswerOutcome = 1
 	DeclinedBudget   AnswerOutcome = 2
 	DeclinedNoData   AnswerOutcome = 3
-	DeclinedClock    AnswerOutcome = 4
 	DeclinedInternal AnswerOutcome = 5
 
-	// DeclinedImporting says that the window's heartbeats are still to come: the gateway is reading
-	// its history or, with proofs, committing to it. Since protocol version 6.
+	// DeclinedWindow says that the window of a research query lacks all or part of a member's file, and that
+	// a longer one would have it. Releases up to 0.11 call this outcome declined_clock.
+	DeclinedWindow AnswerOutcome = 4
+
+	// DeclinedImporting says that the query is too early: the gateway is reading its history, committing to
+	// it, or waiting for the trusted setup or for a file's time to pass. Since protocol version 6.
 	DeclinedImporting AnswerOutcome = 6
 
 	// DeclinedNotCounted says that the gateway lacks the sums of all intervals for a part of the

@@ -96,7 +96,7 @@ var codeNames = map[Code]string{
 	DeclinedPolicy.Exclusion():    "declined_policy",
 	DeclinedBudget.Exclusion():    "declined_budget",
 	DeclinedNoData.Exclusion():    "declined_no_data",
-	DeclinedClock.Exclusion():     "declined_clock",
+	DeclinedWindow.Exclusion():    "declined_window",
 	DeclinedInternal.Exclusion():  "declined_internal",
 	DeclinedImporting.Exclusion(): "declined_importing",
 

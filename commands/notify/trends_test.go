@@ -93,7 +93,7 @@ func TestASpentBudgetIsToldFromOtherFailures(t *testing.T) {
 		return failure.New(failure.NoResult{Excluded: []record.Excluded{{Code: record.ExcludedMissing}, {Code: o.Exclusion()}}})
 	}
 	must.Equal(t, isBudgetSpent(declining(record.DeclinedBudget)), true)
-	must.Equal(t, isBudgetSpent(declining(record.DeclinedClock)), false)
+	must.Equal(t, isBudgetSpent(declining(record.DeclinedWindow)), false)
 	must.Equal(t, isBudgetSpent(errors.New("no verifier answers")), false)
 }
 
