@@ -166,10 +166,15 @@ func (c *cluster) answer(q, first *fsm.Query, gateways ...string) *fsm.Query {
 // decide is [cluster.answer] without the check of the plan.
 func (c *cluster) decide(q, first *fsm.Query, gateways ...string) *fsm.Query {
 	c.T.Helper()
-	list := c.Replies(q.ID, gateways...)
+	return c.decideList(q, first, c.Replies(q.ID, gateways...))
+}
+
+// decideList is [cluster.decide] for a list of answers.
+func (c *cluster) decideList(q, first *fsm.Query, list []byte) *fsm.Query {
+	c.T.Helper()
 	c.lists[sha256.Sum256(list)] = list
 	q = c.Taken(q.ID, list)
-	end := record.EndBody{QueryID: q.ID, Outcome: q.ExpectedOutcome(), List: sha256.Sum256(list)}
+	end := record.EndBody{QueryID: q.ID, Outcome: ExpectedOutcome(q), List: sha256.Sum256(list)}
 	if end.Outcome.Opened() {
 		var stands bool
 		must.OK(c.T, c.withLists(func() (err error) { end.Near, stands, err = c.planner.MayDecrypt(c.State, q, first); return err }))

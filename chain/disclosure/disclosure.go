@@ -42,7 +42,8 @@
 // [Planner] applies it to a ledger: one verifier completes a query with [Planner.Plan], and before
 // the sum is decrypted every approving verifier checks [Planner.MatchesPlan] and [Planner.MayDecrypt].
 //
-// The statistic patients is no such sum. It has stricter rules, which exclusive.go states.
+// The statistic patients is such a sum only under the stricter rules that exclusive.go states. A result for
+// research also needs every gateway; see [IsResearch].
 //
 // Queries that name their patients are not audited. Neither are individual-level queries, whose
 // querier could query every patient of the cohort by name. Their results enter no history.

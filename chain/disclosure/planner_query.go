@@ -76,7 +76,11 @@ func (x *Planner) Plan(s *fsm.State, by string, want *record.Query, first *fsm.Q
 		return nil, &fsm.Refusal{Code: fsm.Stale, Text: "QUERY: no collective key is active yet"}
 	}
 	q.Batch, q.Tally = s.LastBatch(), s.LastTally()
-	p, err := x.plan(s, s.Draft(by, &q, allowed, key), first)
+	draft := s.Draft(by, &q, allowed, key)
+	if err := checkNoneSuspended(draft); err != nil {
+		return nil, err
+	}
+	p, err := x.plan(s, draft, first)
 	if err != nil {
 		return nil, err
 	}
@@ -103,10 +107,10 @@ func (x *Planner) plan(s *fsm.State, q, first *fsm.Query) (*Planned, error) {
 }
 
 // unresponsiveSegments returns the segments whose gateways were asked in an attempt, and have neither
-// answered nor stated that they have no data.
+// answered nor stated that they have no data. Research suppresses none of them, because it waits for every gateway.
 func unresponsiveSegments(attempt *fsm.Query) Sum {
 	out := Sum{}
-	if attempt == nil {
+	if attempt == nil || IsResearch(attempt) {
 		return out
 	}
 	for _, x := range attempt.Segments() {
@@ -142,10 +146,11 @@ func (p *Planned) checkRemainingData(minimum int) error {
 // have succeeded on the same state.
 //
 // After a change of the policy the plan of an audited query cannot be recomputed, and only
-// [Planner.MayDecrypt] checks it. The plan of an individual-level query depends on no later policy.
+// [Planner.MayDecrypt] checks it. Gaps in a research query are then refused, because they could cut files or
+// leave out a gateway. The plan of an individual-level query depends on no later policy.
 func (x *Planner) MatchesPlan(s *fsm.State, q, first *fsm.Query) bool {
 	if q.Record.Cohort == "" || q.Audited() && q.Record.PolicyLeaf != s.Policy().Leaf {
-		return true
+		return !IsResearch(q) || len(q.Record.Without) == 0
 	}
 	p, err := x.plan(s, q, first)
 	return err == nil && slices.Equal(p.Query.Without, q.Record.Without) && string(p.Query.Params) == string(q.Record.Params)
@@ -170,7 +175,7 @@ func (x *Planner) MayDecrypt(s *fsm.State, q, first *fsm.Query) (near record.Has
 		return near, false, err
 	}
 	if fsm.CountsPatients(q.Record) {
-		against := a.obstacleTo(all)
+		against := a.obstacleTo(all, len(all))
 		return against.near, against.refusal == nil, nil
 	}
 	var sums []Sum

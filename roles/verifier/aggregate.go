@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 
+	"statnet/chain/disclosure"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/crypto/he"
@@ -74,7 +75,7 @@ func (b *inbox) evaluateList(ctx context.Context, list []byte, lines []record.Re
 	}
 	err = b.v.withHistory(ctx, func(s *fsm.State) error {
 		c.body.Newest, c.body.Cells = s.LastTally(), s.CellPatients(c.q)
-		if c.outcome = c.q.ExpectedOutcome(); !c.outcome.Opened() {
+		if c.outcome = disclosure.ExpectedOutcome(c.q); !c.outcome.Opened() {
 			return nil
 		}
 		near, ok, err := b.v.planner.MayDecrypt(s, c.q, planned.first)
