@@ -196,6 +196,8 @@ func (d *decoder) decodeStruct(entries []*ast.MappingValueNode, at place, v refl
 		case again:
 			d.fail(join(path, name), keyAt, "", "duplicate key; line %d has it already", earlier.line)
 			continue
+		case v.Type() == reflect.TypeFor[Node]() && name == "complete_answers": // 0.11 wrote it, and every gateway now behaves so
+			continue
 		case i < 0:
 			hint, example := didYouMean(fields, name)
 			d.fail(join(path, name), keyAt, example, "unknown key; %s", hint)

@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -16,6 +17,12 @@ func gateway(t *testing.T, lines string) *Node {
 	n, err := ParseNode("node.yaml", []byte("version: 1\nrole: gateway\nid: gw-1\n"+lines))
 	must.OK(t, err)
 	return n
+}
+
+func TestAStoredCompleteAnswersIsIgnored(t *testing.T) {
+	must.Equal(t, gateway(t, "complete_answers: true\nkeep_beats: 9d\n"), gateway(t, "keep_beats: 9d\n"))
+	_, err := ParseNode("node.yaml", []byte("version: 1\nrole: gateway\nid: gw-1\nlog: {complete_answers: true}\n"))
+	must.Contains(t, fmt.Sprint(err), "unknown key")
 }
 
 // TestDigitsOfAKeyStayDigits checks that a key is kept as text even if YAML would read it as a

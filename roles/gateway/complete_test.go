@@ -8,15 +8,12 @@ import (
 	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/config"
 	"statnet/roles/gateway/intake"
 	"statnet/store"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 )
-
-func withCompleteAnswers(_ *gatewayUnderTest, cfg *Config, _ *record.Query) {
-	cfg.CompleteAnswers = true
-}
 
 // storeSourceState gives the patient the state of a finished source of a kind.
 func (w *gatewayUnderTest) storeSourceState(t *testing.T, kind string) {
@@ -25,41 +22,56 @@ func (w *gatewayUnderTest) storeSourceState(t *testing.T, kind string) {
 	must.OK(t, err)
 }
 
-func TestCompleteAnswersWaitForAnImport(t *testing.T) {
+func TestAnAuditedAnswerWaitsForAnImport(t *testing.T) {
 	file := func(s intake.State) intake.PatchStatus {
 		return intake.PatchStatus{Patient: patient, File: true, State: s}
 	}
 	for name, tt := range map[string]struct {
-		complete bool
-		patch    intake.PatchStatus
-		want     record.AnswerOutcome
+		mode  studyMode
+		patch intake.PatchStatus
+		want  record.AnswerOutcome
 	}{
-		"the file is being read":       {true, file(intake.Running), record.DeclinedImporting},
-		"the file is about to be read": {true, file(intake.Waiting), record.DeclinedImporting},
-		"the file is imported":         {true, file(intake.Ended), record.Answered},
-		"the file is refused":          {true, file(intake.Failed), record.Answered},
-		"a live patch runs":            {true, intake.PatchStatus{Patient: patient, State: intake.Running}, record.Answered},
-		"the query lacks its patient":  {true, intake.PatchStatus{Patient: "p-0099", File: true, State: intake.Running}, record.Answered},
-		"the key is not set":           {false, file(intake.Running), record.Answered},
+		"the file is being read":       {studyMode{}, file(intake.Running), record.DeclinedImporting},
+		"the file is about to be read": {studyMode{}, file(intake.Waiting), record.DeclinedImporting},
+		"the file is imported":         {studyMode{}, file(intake.Ended), record.Answered},
+		"the file is refused":          {studyMode{}, file(intake.Failed), record.Answered},
+		"a live patch runs":            {studyMode{}, intake.PatchStatus{Patient: patient, State: intake.Running}, record.Answered},
+		"the query lacks its patient":  {studyMode{}, intake.PatchStatus{Patient: "p-0099", File: true, State: intake.Running}, record.Answered},
+		"a doctor may name them all":   {studyMode{individual: true}, file(intake.Running), record.Answered},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newGatewayUnderTest(t, func(_ *gatewayUnderTest, cfg *Config, _ *record.Query) { cfg.CompleteAnswers = tt.complete })
-			w.collector = fakeCollector{collector: w.collector, status: intake.Status{Patches: []intake.PatchStatus{tt.patch}}}
-			must.Equal(t, w.answered(t).Outcome, tt.want)
+			synctest.Test(t, func(t *testing.T) {
+				s := studyOf(t, tt.mode, fsm.Version, 10, tenRecordings(sinus))
+				s.collector = fakeCollector{collector: s.collector, status: intake.Status{Patches: []intake.PatchStatus{tt.patch}}}
+				s.askPatients(t)
+				must.Equal(t, s.answered(t).Outcome, tt.want)
+			})
 		})
 	}
 }
 
-func TestCompleteAnswersWaitForTheCeremony(t *testing.T) {
-	for _, tt := range []struct {
-		complete, automatic bool
-		want                record.AnswerOutcome
-	}{{true, true, record.DeclinedImporting}, {true, false, record.Answered}, {false, true, record.Answered}} {
-		w := newGatewayUnderTest(t, func(_ *gatewayUnderTest, cfg *Config, _ *record.Query) {
-			cfg.CompleteAnswers, cfg.AutomaticProofs = tt.complete, tt.automatic
+func TestSumsWaitForTheCeremony(t *testing.T) {
+	const tooOld = config.MaxCeremonyAge + time.Minute
+	for name, tt := range map[string]struct {
+		individual, automatic bool
+		age                   time.Duration
+		want                  record.AnswerOutcome
+	}{
+		"research":                      {false, true, time.Hour, record.DeclinedImporting},
+		"care":                          {true, true, time.Hour, record.DeclinedImporting},
+		"no setup is planned":           {false, false, time.Hour, record.Answered},
+		"research, and it cannot begin": {false, true, tooOld, record.DeclinedImporting},
+		"care, and it cannot begin":     {true, true, tooOld, record.Answered},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := studyOf(t, studyMode{individual: tt.individual}, fsm.Version, 10, tenRecordings(sinus))
+				s.askPatients(t)
+				s.Config.AutomaticProofs, s.Config.Created = tt.automatic, s.Config.Clock.Now().Add(-tt.age)
+				must.Equal(t, s.answered(t).Outcome, tt.want)
+				must.Equal(t, len(s.sent()) > 0, tt.want == record.Answered)
+			})
 		})
-		must.Equal(t, w.answered(t).Outcome, tt.want)
-		must.Equal(t, len(w.sent()) > 0, tt.want == record.Answered)
 	}
 }
 
@@ -67,8 +79,8 @@ func TestCompleteAnswersWaitForTheCeremony(t *testing.T) {
 // being imported, too.
 func TestATrendIsAnsweredDuringTheCeremony(t *testing.T) {
 	var key *course.Key
-	w := newWorldOf(t, fsmtest.Options{Statistics: "course"}, withCompleteAnswers, func(w *gatewayUnderTest, cfg *Config, q *record.Query) {
-		cfg.AutomaticProofs, key = true, askCourse(w, q)
+	w := newWorldOf(t, fsmtest.Options{Statistics: "course"}, func(w *gatewayUnderTest, cfg *Config, q *record.Query) {
+		cfg.AutomaticProofs, cfg.Created, key = true, endOf(firstEpoch), askCourse(w, q)
 	})
 	w.collector = fakeCollector{collector: w.collector, status: intake.Status{Patches: []intake.PatchStatus{
 		{Patient: patient, State: intake.Running}, {Patient: "p-0002", File: true, State: intake.Running}}}}
@@ -77,8 +89,8 @@ func TestATrendIsAnsweredDuringTheCeremony(t *testing.T) {
 	w.compare(t, w.opened(t, key, a), firstEpoch)
 }
 
-// TestCompleteAnswersWaitForTheProofsOfAFile begins with three stored epochs, of which the first is accepted.
-func TestCompleteAnswersWaitForTheProofsOfAFile(t *testing.T) {
+// TestAnAuditedAnswerWaitsForTheProofsOfAFile begins with three stored epochs, of which the first is accepted.
+func TestAnAuditedAnswerWaitsForTheProofsOfAFile(t *testing.T) {
 	ask := func(_ *testing.T, w *gatewayUnderTest) { w.ask(firstEpoch) }
 	for name, tt := range map[string]struct {
 		kind string
@@ -114,7 +126,7 @@ func TestCompleteAnswersWaitForTheProofsOfAFile(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			resting(t, func(t *testing.T, w *gatewayUnderTest) {
-				w.Config.CompleteAnswers, w.Config.AutomaticProofs = true, true
+				w.Config.AutomaticProofs = true
 				w.storeSourceState(t, tt.kind)
 				w.accept(t, 1)
 				tt.ask(t, w)
@@ -148,7 +160,6 @@ func TestWhatCannotBeProvenOfAFileStopsNoAnswer(t *testing.T) {
 				w.ask(firstEpoch, func(q *record.Query) { q.To = q.From + 4*record.WindowGrain })
 				p, err := w.planAnswer(w.ledger.l.Query(w.id))
 				must.OK(t, err)
-				w.Config.CompleteAnswers = true
 				change(t, w)
 				must.OK(t, w.checkComplete(p))
 			})

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"statnet/chain/record"
+	"statnet/roles/gateway/intake"
 	"statnet/store"
 )
 
@@ -101,9 +102,30 @@ func (g *Gateway) addAbsent(o *omitted, proven bool) error {
 	if reset && absent.Erased == 0 && len(absent.Lost) == 0 { // an earlier release reset the chain, and left no mark
 		lost = append(lost, store.Run{To: first})
 	}
-	o.add(record.CauseErased, spanOf(store.Run{To: min(absent.Erased, first)}))
+	cause, err := g.causeOfDeletion(o.stay, absent)
+	if err != nil {
+		return err
+	}
+	o.add(cause, spanOf(store.Run{To: min(absent.Erased, first)}))
 	o.add(record.CauseLost, project(lost, spanOf)...)
 	return nil
+}
+
+// causeOfDeletion returns why a stay lacks its deleted time. If a file has taken the place of those recordings,
+// nothing is missing, but verifiers still expect an omission for their commitments.
+func (g *Gateway) causeOfDeletion(s stay, absent store.Absent) (record.Cause, error) {
+	if absent.Erased == 0 {
+		return record.CauseErased, nil
+	}
+	state, err := g.Store.State(s.id)
+	if err != nil || !intake.FromFile(state) {
+		return record.CauseErased, err
+	}
+	runs, err := g.Store.Recorded(s.id, s.From, s.To)
+	if len(runs) == 0 {
+		return record.CauseErased, err
+	}
+	return record.CauseNoBeats, err
 }
 
 // firstData returns the epoch of the patient's first commitment, and whether it reset the chain. Without

@@ -55,8 +55,12 @@ func figuresDigest(t stat.Totals, spec stat.Spec) ([32]byte, error) {
 type twin struct {
 	id       record.Hash
 	isProven bool
-	patients []record.Pseudonym
+	patients []record.Pseudonym // those whom it counts, or may count while it is open
+	members  []record.Pseudonym
+	cohort   record.Hash // the digest of members
 }
+
+func (t twin) counts(m member) bool { return slices.Contains(t.patients, m.pseudonym) }
 
 // twinsOf returns the twins of q that are released, and those that may still be.
 func (g *Gateway) twinsOf(q *fsm.Query) (released, open []twin) {
@@ -66,12 +70,12 @@ func (g *Gateway) twinsOf(q *fsm.Query) (released, open []twin) {
 	g.Ledger.View(func(s *fsm.State) {
 		for _, other := range s.ReleasedQueries(0) {
 			if isTwin(other) {
-				released = append(released, twin{other.ID, other.Proven(), other.IncludedPatients()})
+				released = append(released, twin{other.ID, other.Proven(), other.IncludedPatients(), other.Patients, other.Record.CohortHash})
 			}
 		}
 		for _, other := range s.OpenQueries() {
 			if isTwin(other) && !other.Released() {
-				open = append(open, twin{other.ID, other.Proven(), other.Patients})
+				open = append(open, twin{other.ID, other.Proven(), other.Patients, other.Patients, other.Record.CohortHash})
 			}
 		}
 	})
@@ -81,7 +85,7 @@ func (g *Gateway) twinsOf(q *fsm.Query) (released, open []twin) {
 // checkUnchanged declines unless a patient's figures are those in each open twin and in the released ones.
 // The released twins have passed this check, so one of them stands for all.
 func (g *Gateway) checkUnchanged(q *fsm.Query, m member, digest [32]byte, released, open []twin) error {
-	lacksHer := func(t twin) bool { return !slices.Contains(t.patients, m.pseudonym) }
+	lacksHer := func(t twin) bool { return !t.counts(m) }
 	isSame := func(t twin) bool {
 		stored, err := g.Store.Counted(m.id, t.id) // a damaged row counts as none
 		hasSameDigest := err == nil && stored == digest

@@ -58,7 +58,7 @@ func project[E, T any](all []E, of func(E) T) []T {
 func hasBeats(t stat.Totals) bool { return t.N > 0 || t.Pauses > 0 }
 
 // collectSums returns the contributions to an answer, and what they lack. It declines if there is no
-// contribution, or if the query is too early for [Config.CompleteAnswers].
+// contribution, or if the query is too early or would cut a file.
 func (g *Gateway) collectSums(ctx context.Context, p *plan) (in []contribution, omissions []record.Omission, err error) {
 	if err := g.decideLoss(ctx); err != nil {
 		return nil, nil, err
@@ -79,6 +79,11 @@ func (g *Gateway) collectSums(ctx context.Context, p *plan) (in []contribution, 
 		own, omitted, err := g.contributionsOf(p, rest[:n])
 		if err != nil {
 			return nil, nil, rest[0].wrapError(err)
+		}
+		if lacksPart, err := g.lacksPartOfFile(p, rest[:n], omitted); err != nil {
+			return nil, nil, rest[0].wrapError(err)
+		} else if lacksPart {
+			own, omitted = nil, leaveOut(rest[:n], omitted)
 		}
 		in, omissions, rest = append(in, own...), append(omissions, omitted...), rest[n:]
 	}

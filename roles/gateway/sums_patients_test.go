@@ -64,7 +64,7 @@ func (s study) grant(t *testing.T) {
 	}
 	s.ledger.change(func() {
 		l.Must("operator/op-1", l.Policy(fmt.Sprintf("version: 1\ncohorts: [{id: ward-a, patients: [%s]}]\n"+
-			"policy: [{querier: dr-a, statistics: [patients], signals: [rr], cohorts: [ward-a], %s}]\n", all, rule)))
+			"policy: [{querier: dr-a, statistics: [patients, mean, profile], signals: [rr], cohorts: [ward-a], %s}]\n", all, rule)))
 	})
 	s.start(t)
 	s.Config.Cluster = s.inForce()
@@ -169,19 +169,27 @@ var mixedFigures = stat.FigureSums{
 	Observed: 2, Analysable: 1,
 }
 
-func TestPatientsCountsABigeminyAndNoNoise(t *testing.T) {
+// sinusFigures are those of mixedRecordings in an audited answer, which lacks the bigeminy.
+var sinusFigures = stat.FigureSums{
+	Rate: stat.FigureSum{Sum: 600, Squares: 600 * 600}, SDNN: mixedFigures.SDNN, RMSSD: mixedFigures.RMSSD, Observed: 1, Analysable: 1,
+}
+
+func TestPatientsCountsABigeminyOnlyForADoctorAndNoNoise(t *testing.T) {
 	inEveryMode(t, func(t *testing.T, mode studyMode) {
 		s := studyOf(t, mode, fsm.Version, 4, mixedRecordings())
 		s.commitAll(t)
 		a, sums := s.figures(t)
-		must.Equal(t, sums.Figures, mixedFigures)
 		of := func(id string) record.Pseudonym { return record.PseudonymOf(s.Config.Cluster.Name, id) }
-		must.Equal(t, a.AllPatients(), record.SortPseudonyms([]record.Pseudonym{of("p-0001"), of("p-0002")}))
+		figures, patients, spent := sinusFigures, []record.Pseudonym{of("p-0001")}, []uint64{1, 0}
+		if mode.individual {
+			figures, patients, spent = mixedFigures, append(patients, of("p-0002")), []uint64{1, 1}
+		}
+		must.Equal(t, sums.Figures, figures)
+		must.Equal(t, a.AllPatients(), record.SortPseudonyms(patients))
 		must.Equal(t, slices.ContainsFunc(a.Omissions, isUncommitted), false)
-		must.Equal(t, s.spent(t), []uint64{1, 1})
+		must.Equal(t, s.spent(t), spent)
 		if s.ledger.l.Query(s.id).Declares() {
-			hers := a.Recorded[slices.Index(a.AllPatients(), of("p-0002"))]
-			must.Equal(t, hers.Spans(), []record.Span{spanOf(store.Run{From: firstEpoch + 1, To: firstEpoch + 2})})
+			must.Equal(t, a.Recorded[0].Spans(), []record.Span{spanOf(store.Run{From: firstEpoch, To: firstEpoch + 2})})
 		}
 	})
 }
@@ -200,7 +208,7 @@ func TestPatientsCountsAPause(t *testing.T) {
 
 func TestPatientsCoversCommitmentsOfTheSecondSystem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := studyOf(t, studyMode{proofs: true}, 7, 4, mixedRecordings())
+		s := studyOf(t, studyMode{proofs: true, individual: true}, 7, 4, mixedRecordings())
 		s.commitAll(t)
 		must.Equal(t, s.storedStates(t, 2)[1].All.N, 0)
 		s.upgradeTo8()
@@ -258,7 +266,7 @@ func TestALaggingGatewayStatesUncommittedTimeUntilItHasCaughtUp(t *testing.T) {
 				s.commitAll(t)
 				a, sums := s.figures(t)
 				must.Equal(t, slices.ContainsFunc(a.Omissions, isUncommitted), false)
-				must.Equal(t, sums.Figures.Observed, 2)
+				must.Equal(t, sums.Figures.Observed, 1)
 			})
 		})
 	}

@@ -78,10 +78,9 @@ func TestEachMachineKeepsOnlyItsOwnKeys(t *testing.T) {
 		maps.Copy(all, keys)
 	}
 	must.Equal(t, len(all), 21)
-	for id, want := range map[string]bool{"gw-b": true, "s1": false} {
+	for _, id := range []string{"gw-b", "s1"} {
 		n, err := config.ReadNode(filepath.Join(s.b.dir(), nodeconfig.ClusterDir, id, provision.NodeFile))
 		must.OK(t, err)
-		must.Equal(t, n.CompleteAnswers, want)
 		must.Equal(t, n.Proofs.Automatic(), true)
 	}
 }

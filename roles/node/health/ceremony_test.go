@@ -51,7 +51,6 @@ func TestTheCeremonyIsShown(t *testing.T) {
 		if got := printed(t, c, cli.Table); !strings.Contains(got, tt.row) || !strings.Contains(got, tt.note) || strings.Contains(got, "ceremony=") {
 			t.Errorf("%s: %s\nwant %q and %q", name, got, tt.row, tt.note)
 		}
-		must.ContainsIf(t, printed(t, c, cli.Table), "complete_answers", false) // status cannot tell whether a gateway has the key
 		if got := printed(t, c, cli.JSON); !strings.Contains(got, `"proofs": "none"`) || !strings.Contains(got, `"ceremony": { "state": `) {
 			t.Errorf("%s: %s", name, got)
 		}

@@ -31,7 +31,6 @@ type Founded struct {
 func (f Founded) NodeFiles(m config.Member) (map[string][]byte, error) {
 	spec := Spec{Ward: f.Ward, Validity: CertificateLife, Now: f.Created}.withDefaults()
 	n := spec.nodes(f.Cluster)[m.Path()]
-	n.CompleteAnswers = m.Role == config.RoleGateway
 	text := nodeYAML(n, f.Cluster.PatientsAt(m.ID))
 	return map[string][]byte{NodeFile: text, ClusterFile: f.Cluster.Raw, GenesisFile: f.Genesis}, checkNode(n, text)
 }

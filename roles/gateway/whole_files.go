@@ -1,0 +1,90 @@
+package gateway
+
+import (
+	"slices"
+	"time"
+
+	"statnet/chain/disclosure"
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/roles/gateway/intake"
+	"statnet/store"
+)
+
+// An answer for research has a patient's file whole or not at all. The difference between two parts would show who
+// began or ended in between, and a window that passed over files would choose cells that no officer has signed.
+// A live patch has no end, so a window may cut it.
+
+// lacksPartOfFile reports whether a patient must be left out of an answer for research, because it would have only a part of her
+// file whatever its window: the import has failed, or the segments lack time that is lost, unprovable or suppressed. It declines
+// if the window is at fault. Callers read the sums first, so that an import that begins in between is noticed.
+func (g *Gateway) lacksPartOfFile(p *plan, segments []segment, omissions []record.Omission) (bool, error) {
+	x := segments[0]
+	if !disclosure.IsResearch(p.query) || p.repeats(x.member) {
+		return false, nil
+	}
+	state, err := g.Store.State(x.id)
+	if err != nil || !intake.FromFile(state) {
+		return false, err
+	}
+	if !intake.IsImported(state) {
+		return true, nil
+	}
+	runs, err := g.Store.Recorded(x.id, 0, endless)
+	if err != nil || len(runs) == 0 {
+		return false, err
+	}
+	if p.query.Proven() && runs[0].From < g.committer.since.Load() {
+		return true, nil
+	}
+	if err := g.checkWindow(p, x.member, store.Run{From: runs[0].From, To: runs[len(runs)-1].To}); err != nil {
+		return false, err
+	}
+	var covered []record.Span
+	for _, x := range segments {
+		covered = append(covered, record.Subtract(x.span, project(omissions, record.Omission.Span)...)...)
+	}
+	return slices.ContainsFunc(runs, func(r store.Run) bool { return len(record.Subtract(spanOf(r), covered...)) > 0 }), nil
+}
+
+// checkWindow declines unless the window has all of a patient's file. It also allows the window of an earlier result
+// that has left her out, so that her late file stops no repeat or split of that result.
+func (g *Gateway) checkWindow(p *plan, m member, file store.Run) error {
+	hasLeftHerOut := func(t twin) bool { return slices.Contains(t.members, m.pseudonym) && !t.counts(m) }
+	switch {
+	case p.query.Profile():
+		return decline(record.DeclinedPolicy, "a profile would divide the file of patient %s, and a result for research has every file whole", m.logName())
+	case p.from <= file.From && file.To <= p.to, slices.ContainsFunc(p.twins, hasLeftHerOut):
+		return nil
+	case p.from <= file.From && g.newestWindowEnd(p) < file.To:
+		return decline(record.DeclinedImporting, "the file of patient %s ends later than a window can end yet", m.logName())
+	}
+	return decline(record.DeclinedWindow, "the window lacks all or part of the file of patient %s, and a result for research has every file whole", m.logName())
+}
+
+// newestWindowEnd returns the last epoch at which the querier's rules for research let a window end by now.
+func (g *Gateway) newestWindowEnd(p *plan) (end int64) {
+	now := g.Config.Clock.Now().Unix() / record.WindowGrain
+	for _, r := range g.Config.Live().Policy {
+		if config.RoleQuerier+"/"+r.Querier == p.query.Querier && r.Purpose == p.query.Record.Purpose {
+			grain := max(int64(r.Grain.Std()/time.Second)/record.WindowGrain, 1)
+			end = max(end, now/grain*grain)
+		}
+	}
+	return max(end, p.to)
+}
+
+// repeats reports whether a released result of the statistic patients has this cohort and window, and counts the patient. She is
+// then counted as she was, even if the release that counted her took a part of her file or needed no analysable epoch.
+func (p *plan) repeats(m member) bool {
+	return slices.ContainsFunc(p.twins, func(t twin) bool { return t.cohort == p.query.Record.CohortHash && t.counts(m) })
+}
+
+// leaveOut returns the omissions of a patient who is left out. They make the result partial only if a part of her file is lost.
+func leaveOut(segments []segment, omissions []record.Omission) []record.Omission {
+	cause := record.CauseNoBeats
+	if slices.ContainsFunc(omissions, func(o record.Omission) bool { return o.Cause == record.CauseLost }) {
+		cause = record.CauseLost
+	}
+	return project(segments, func(x segment) record.Omission { return x.omission(x.span, cause) })
+}
