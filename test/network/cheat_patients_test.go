@@ -108,6 +108,9 @@ func countsTwice(g *gateway.Gateway) {
 			return err
 		}
 		a := e.Payload.(*record.Answer)
+		if a.Declined() {
+			return honest(ctx, first, leaf, blobs)
+		}
 		var others []record.Pseudonym
 		g.Ledger.View(func(s *fsm.State) {
 			for _, x := range s.PeekQuery(a.QueryID).SegmentsAt("gateway/" + c.Gateways[0].ID) {

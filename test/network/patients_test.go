@@ -152,7 +152,7 @@ func expectSpread(t *testing.T, name string, got stat.Spread, values []float64) 
 func TestProvenFiguresOfPatientsAreThoseOfTheLists(t *testing.T) {
 	s := startStudy(t, Options{Gateways: 3, Proofs: testKeys(t)}, "a")
 	s.expectFigures(t, "a", s.both, cohortSize)
-	s.expectNoTally(t, s.draft(stat.Patients, "a", s.second), record.OutcomeTooClose)
+	s.expectNoTally(t, s.draft(stat.Patients, "a", s.second), record.OutcomeNoAnswers)
 }
 
 // TestAModifiedQuerierSinglesOutNoPatient gives each attack a cohort of its own, because a result uses
@@ -173,14 +173,16 @@ func TestAModifiedQuerierSinglesOutNoPatient(t *testing.T) {
 		q.Without = []record.Gap{{Patient: record.PseudonymOf(s.Cluster.Name, s.cohorts["a"][0]), From: s.both.From, To: s.both.To}}
 		s.expectRefusal(t, q, "the statistic patients suppresses nothing")
 	})
-	t.Run("a longer window with a newcomer", func(t *testing.T) {
-		s.expectFigures(t, "a", s.first, cohortSize-1)
-		s.expectNothing(t, stat.Patients, "a", s.both)
+	t.Run("a window that cuts the files uses up nothing", func(t *testing.T) {
+		for _, statistic := range []stat.Statistic{stat.Patients, stat.Mean} {
+			s.expectNoTally(t, s.draft(statistic, "a", s.first), record.OutcomeNoAnswers)
+			s.expectNoTally(t, s.draft(statistic, "a", s.second), record.OutcomeNoAnswers)
+		}
+		s.expectFigures(t, "a", s.both, cohortSize)
 	})
-	t.Run("the next hour with a newcomer", func(t *testing.T) { s.expectNothing(t, stat.Patients, "a", s.second) })
 	t.Run("a shorter window without her", func(t *testing.T) {
 		s.expectFigures(t, "b", s.both, cohortSize)
-		s.expectNothing(t, stat.Patients, "b", s.first)
+		s.expectNoTally(t, s.draft(stat.Patients, "b", s.first), record.OutcomeNoAnswers)
 	})
 	t.Run("the pooled mean afterwards", func(t *testing.T) {
 		s.expectFigures(t, "c", s.both, cohortSize)
@@ -191,7 +193,7 @@ func TestAModifiedQuerierSinglesOutNoPatient(t *testing.T) {
 		s.expectNothing(t, stat.Patients, "d", s.both)
 	})
 	t.Run("an exact repeat", func(t *testing.T) {
-		s.expectFigures(t, "a", s.first, cohortSize-1)
+		s.expectFigures(t, "a", s.both, cohortSize)
 		q, err := s.submit(t, s.draft(stat.Patients, "b", s.both)) // so the modified querier's records are valid
 		must.OK(t, err)
 		must.Equal(t, q.Outcome, record.OutcomeComplete)
