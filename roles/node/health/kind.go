@@ -9,7 +9,7 @@ type Kind int
 const (
 	UnknownKind Kind = iota // a sentence that this build does not know
 	Running                 // a file or a synthetic source is being read
-	Ended                   // a file is completely stored
+	Ended                   // a file is completely stored; the rest of the sentence is for its hospital
 	Connected               // the Bluetooth link is up
 	Down                    // the link is down, and the gateway keeps trying
 	Idle                    // the patch has had no heartbeat for over an hour
@@ -20,6 +20,7 @@ const (
 	LinkFailed              // a Bluetooth source has failed, and is tried again
 	Uncommitted             // the gateway can no longer commit the patient
 	Offline                 // the gateway has left its server since the report
+	Postponed               // a study's file is imported by itself once the time that it was given has passed
 )
 
 // The states that a gateway or a reader of its reports words itself. statnet 0.11 matches them, so they must not change.
@@ -42,6 +43,7 @@ var kinds = map[string]Kind{
 	"failed":                           FileFailed,
 	"failed, tried again every minute": LinkFailed,
 	"in no answer":                     Uncommitted,
+	"postponed":                        Postponed,
 	"unknown":                          Offline,
 }
 

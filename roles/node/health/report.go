@@ -30,6 +30,11 @@ type PatchState struct {
 	LastBeat time.Time `json:"last_heartbeat,omitzero"`
 	MadeUp   bool      `json:"synthetic,omitempty"`
 
+	// ImportFrom and ImportTo are the period that a finished or [Postponed] import has in the gateway's store. They
+	// are not the true dates of a study's file that was moved. Both are zero unless a study's gateway has dated the file.
+	ImportFrom time.Time `json:"import_from,omitzero"`
+	ImportTo   time.Time `json:"import_to,omitzero"`
+
 	// Encrypted is nil unless a Bluetooth link is up and not idle.
 	Encrypted *bool `json:"encrypted,omitempty"`
 
