@@ -47,7 +47,6 @@ func (g *Gateway) cutoffOf(ctx context.Context, patient string, recording fileso
 	}
 	raise(g.oldestProvable(), "the ledger accepts commitments for only 7 days")
 	raise(epochAt(proofsFrom), "the cluster's proofs begin then")
-	c.NeedsNewDate = !recording.End().After(c.At)
 	raise(newest+1, "this gateway has committed up to then")
 	raise(g.committer.since.Load(), "this gateway's store has replaced an earlier one")
 	raise(closed, "the patient's stored recording reaches up to then")

@@ -71,8 +71,8 @@ func TestANewStoreDoesNotMakeARecordingProvable(t *testing.T) {
 	})
 }
 
-func TestARecordingOfLastWeekNeedsANewDateOrNoProofs(t *testing.T) {
-	for proofs, want := range map[bool]string{true: "has a recent start, or keeps its dates with --proofs=false", false: "ended"} {
+func TestARecordingOfLastWeekNeedsALaterStartOrNoProofs(t *testing.T) {
+	for proofs, want := range map[bool]string{true: "only 7 days. To query it, give it a start from then on", false: "ended"} {
 		withLatePatient(t, proofs, func(t *testing.T, w *gatewayUnderTest) {
 			must.Contains(t, w.importLate(t, firstEpoch-epochsPerWeek-3), want)
 		})

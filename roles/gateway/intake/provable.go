@@ -17,23 +17,16 @@ type Cutoff struct {
 	At  time.Time
 	Why string // a clause that follows "because"
 
-	// NeedsNewDate is set if the recording is too old for a new gateway as well.
-	NeedsNewDate bool
-
 	// IsLost is set if an earlier store of the gateway has committed to a recording of the patient.
 	IsLost bool
 }
 
 // remedy says how a recording that lies before the cutoff can still enter a result.
 func (c Cutoff) remedy() string {
-	const newCluster = "create a new cluster with all recordings (statnet up -f FILE --dir NEW)"
 	if c.IsLost {
-		return "restore a backup file that has the recordings (statnet restore FILE), or " + newCluster
+		return "restore a backup file that has the recordings (statnet restore FILE)"
 	}
-	if c.NeedsNewDate {
-		return newCluster + ", in which this one has a recent start, or keeps its dates with --proofs=false"
-	}
-	return newCluster + "; for queries by name, a new gateway with a new pseudonym suffices"
+	return "give it a start from then on, if its dates do not matter"
 }
 
 // checkProvable refuses a recording of which nothing can be proven, and notes the part of one that

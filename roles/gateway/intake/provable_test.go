@@ -50,7 +50,7 @@ func TestOnlyARecordingWithAProvablePartIsStored(t *testing.T) {
 
 		got := importWith(t, refused, src, 61*time.Second)
 		must.Contains(t, got, "failed: the recording from 2026-11-10T00:00:00Z to 2026-11-10T00:01:00Z is refused")
-		must.Contains(t, got, "because of this test. To query it, create a new cluster")
+		must.Contains(t, got, "because of this test. To query it, give it a start from then on")
 		must.Equal(t, refused.count("Add"), 0)
 	}
 }
