@@ -2,6 +2,7 @@ package store
 
 import (
 	"errors"
+	"fmt"
 
 	bolt "go.etcd.io/bbolt"
 )
@@ -14,6 +15,34 @@ func (s *Store) Forget(id string) error {
 		return s.resetPatient(tx, id, 0, func() error { return tx.Bucket(bucketPatients).DeleteBucket([]byte(id)) })
 	})
 	return wrap(err, "forget a patient's recordings")
+}
+
+// Replace is [Store.Forget] and then [Store.Append] of a whole recording, in one transaction. Without an error
+// the patient has all of the new recording, and otherwise the old one.
+func (s *Store) Replace(id string, recording []PatientBatch) error {
+	err := s.write(headroom{forBeats, 0}, func(tx *bolt.Tx) error {
+		if err := s.resetPatient(tx, id, 0, func() error { return tx.Bucket(bucketPatients).DeleteBucket([]byte(id)) }); err != nil {
+			return err
+		}
+		p, err := s.enrol(tx, id)
+		if err != nil {
+			return err
+		}
+		var rep Report
+		for _, d := range recording {
+			if err := d.validate(); err != nil {
+				return fmt.Errorf("%w: %w", err, ErrBatch)
+			}
+			if err := p.append(d, &rep); err != nil {
+				return err
+			}
+		}
+		if rep.Late > 0 {
+			return fmt.Errorf("%d beats lie in committed epochs: %w", rep.Late, ErrBatch)
+		}
+		return nil
+	})
+	return wrap(err, "replace a patient's recording")
 }
 
 // discardFrom deletes everything recorded at or after from, which must lie in an open epoch.
