@@ -41,6 +41,9 @@ func (g *Gateway) patchStates() (out []health.PatchState) {
 			if g.isLostImport(p) {
 				s.State = health.OmittedPrefix + lostImportState
 			}
+			if p.Period.Length > 0 {
+				s.ImportFrom, s.ImportTo = p.Period.Start, p.Period.End().Add(time.Second-1).Truncate(time.Second)
+			}
 			s.MadeUp = p.Synthetic
 		}
 		if lent, ok := loans[id]; ok {

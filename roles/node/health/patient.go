@@ -113,7 +113,7 @@ func (x Patch) condition(now time.Time) (c Condition, cause string) {
 		return Unreported, describeAge(x, now)
 	case kind == Uncommitted && !hasStopped: // her silence is the graver problem
 		return Omitted, x.State
-	case kind.RecordsNothing():
+	case kind.RecordsNothing(), kind == Postponed:
 		return Silent, x.State
 	case x.awaitsBeat():
 		return Silent, x.describeWait(formatAge(max(quiet, 0)))

@@ -1,0 +1,214 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/roles/gateway/intake"
+	"statnet/roles/node/clock"
+	"statnet/store"
+)
+
+// safeAge is the age of a recording that leaves a day for the trusted setup, and another for the proofs.
+const safeAge = config.MaxCeremonyAge - 24*time.Hour
+
+// errCountedElsewhere means that a result rests on a recording that this store does not have, or may not have.
+var errCountedElsewhere = errors.New("an audited result has counted a recording that this gateway.db may lack: " +
+	"restore a backup file that was made after that result (statnet restore FILE), or withdraw the patients whose recordings are lost")
+
+// studyImports implements [intake.Study].
+type studyImports struct{ *Gateway }
+
+// researchGrain returns the longest grain of a research rule in epochs, or 0 if there is no such rule. It includes
+// the rules of cluster.yaml, which are known before the ledger is.
+func (g *Gateway) researchGrain() (epochs int64) {
+	for _, r := range slices.Concat(g.Config.Cluster.Policy, g.Config.Live().Policy) {
+		if r.Purpose == "research" {
+			epochs = max(epochs, int64(max(r.Grain, config.DefaultResearchGrain).Std().Seconds())/record.WindowGrain)
+		}
+	}
+	return epochs
+}
+
+// isStudy reports whether the gateway dates its files, and may replace them.
+func (g *Gateway) isStudy() bool {
+	isLive := func(p intake.PatchStatus) bool { return !p.File }
+	return g.Config.InResearchFolder && g.researchGrain() > 0 && !slices.ContainsFunc(g.collector.Status().Patches, isLive)
+}
+
+// IsOn implements [intake.Study].
+func (g studyImports) IsOn() bool { return g.isStudy() }
+
+// awaitLedger blocks until the gateway knows every result, and what an earlier store of it has committed.
+func (g studyImports) awaitLedger(ctx context.Context) error {
+	if err := errors.Join(g.CatchUp(ctx), g.decideLoss(ctx)); err != nil || !g.ledgerSatisfies(commitsEnabled) {
+		return err
+	}
+	select {
+	case <-g.committer.started:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// Admit implements [intake.Study].
+func (g studyImports) Admit(ctx context.Context, patient string) (intake.Room, error) {
+	for {
+		if err := g.awaitLedger(ctx); err != nil {
+			return intake.Room{}, err
+		}
+		switch signed, err := g.checkReplaceable(g.memberOf(patient)); {
+		case err == nil:
+			return g.roomFor(patient)
+		case !errors.Is(err, intake.ErrOvertaken):
+			return intake.Room{}, err
+		case len(signed) > 0:
+			g.committer.offerAgain(ctx, signed)
+		}
+		if !clock.Sleep(ctx, epochPoll) {
+			return intake.Room{}, ctx.Err()
+		}
+	}
+}
+
+// offerAgain asks for a decision on signed SAMPLEs, which a starting committer does only after the imports.
+func (c *committer) offerAgain(ctx context.Context, signed []row) {
+	ctx, cancel := context.WithTimeout(ctx, postTime)
+	defer cancel()
+	var err error
+	for _, r := range signed {
+		err = errors.Join(err, c.putProofs(ctx, r))
+	}
+	if err == nil {
+		_, err = c.pollSamples(ctx)
+	}
+	c.log.Info("a file waits until the ledger has decided on the commitments of the one before", "err", err)
+}
+
+// checkReplaceable returns an error unless a patient may get a new recording now. That is [intake.ErrOvertaken] while a
+// query about her is open, or a signed SAMPLE needs her proofs. In that case it also returns the signed, undecided SAMPLEs.
+func (g studyImports) checkReplaceable(m member) (signed []row, err error) {
+	restored, errRestored := g.Store.Restored()
+	loss, _, errLoss := g.Store.Loss()
+	signed, err = g.committer.undecided()
+	if err := errors.Join(err, errRestored, errLoss); err != nil {
+		return nil, err
+	}
+	isOpen, results := g.auditedAbout(m)
+	for _, q := range results {
+		_, isAnswered, err := g.Store.Answer(q.ID)
+		if err != nil || !isAnswered && (q.Leaf < loss.Leaf || q.Leaf < restored.Leaf && !q.Proven()) || g.isChainLost(m.id) {
+			return nil, errCountedElsewhere
+		}
+	}
+	if len(results) > 0 {
+		return nil, intake.ErrCounted
+	}
+	for _, id := range g.assignedIDs() { // a SAMPLE would bar the backup file that has the others; see [AcceptsSnapshot]
+		if loss.Until != 0 && g.isChainLost(id) {
+			if _, results := g.auditedAbout(g.memberOf(id)); len(results) > 0 {
+				return nil, errCountedElsewhere
+			}
+		}
+	}
+	signed = slices.DeleteFunc(signed, func(r row) bool { return r.Status == store.SampleProven })
+	if slices.ContainsFunc(signed, func(r row) bool { return slices.Contains(r.Patients, m.id) }) {
+		return signed, intake.ErrOvertaken
+	}
+	if isOpen || len(g.openQueriesAbout(m)) > 0 {
+		return nil, intake.ErrOvertaken
+	}
+	return nil, nil
+}
+
+// auditedAbout reports whether an audited query about a patient is open, and returns those that have counted her.
+func (g *Gateway) auditedAbout(m member) (isOpen bool, results []fsm.Query) {
+	g.Ledger.View(func(s *fsm.State) {
+		isOpen = slices.ContainsFunc(s.OpenQueries(), func(q *fsm.Query) bool { return q.Audited() && slices.Contains(q.Patients, m.pseudonym) })
+		for _, q := range s.ReleasedQueries(0) {
+			if slices.Contains(q.IncludedPatients(), m.pseudonym) {
+				results = append(results, *q)
+			}
+		}
+	})
+	return isOpen, results
+}
+
+// roomFor returns the time in which a patient's new recording can be proven and queried. The age is limited without
+// proofs too, so that no true date of the past reaches the ledger.
+func (g studyImports) roomFor(patient string) (intake.Room, error) {
+	now, grain := g.Config.Clock.Now(), max(g.researchGrain(), 1)
+	hourAfter := func(age time.Duration) int64 {
+		return now.Add(time.Hour-age).Truncate(time.Hour).Unix() / record.WindowGrain
+	}
+	maxAge, proofsFrom := fsm.MaxSampleAge, int64(0)
+	g.Ledger.View(func(s *fsm.State) {
+		if s.Proofs() {
+			maxAge, proofsFrom = config.MaxCeremonyAge, epochAt(s.ProofsFrom()+record.WindowGrain-1)
+		} else if g.Config.AutomaticProofs {
+			maxAge = safeAge
+		}
+	})
+	newest, err := g.Store.LastSample()
+	earliest := max(hourAfter(maxAge), (proofsFrom+grain-1)/grain*grain, newest+1, g.committer.since.Load())
+	for _, s := range g.stays() {
+		if s.id == patient {
+			earliest = max(earliest, s.From)
+		}
+	}
+	passed := now.Unix()/record.WindowGrain - 2 // a query's default window leaves the gateways that time
+	return intake.Room{Earliest: earliest, Preferred: hourAfter(safeAge), Passed: passed / grain * grain}, err
+}
+
+// Replace implements [intake.Study].
+func (g studyImports) Replace(patient string, first int64, recording []store.PatientBatch) error {
+	g.erasing.Lock()
+	defer g.erasing.Unlock()
+	g.committer.forgetPatient(patient) // for a SAMPLE that is being signed
+	defer g.committer.forgetPatient(patient)
+	if _, err := g.checkReplaceable(g.memberOf(patient)); err != nil {
+		return err
+	}
+	if newest, err := g.Store.LastSample(); err != nil {
+		return err
+	} else if newest >= first {
+		return intake.ErrOvertaken
+	}
+	return g.Store.Replace(patient, recording)
+}
+
+// IsUnprovable implements [intake.Study]. It needs no verifier if the recording is committed, unless the store was restored.
+func (g studyImports) IsUnprovable(ctx context.Context, patient string) (bool, error) {
+	lacksBefore := func(epoch int64) (bool, error) {
+		runs, err := g.Store.Uncommitted(patient, 0, epoch, endless)
+		return len(runs) > 0 || g.isChainLost(patient), err
+	}
+	restored, errRestored := g.Store.Restored()
+	lacks, err := lacksBefore(endless)
+	if err := errors.Join(err, errRestored); err != nil || !lacks && restored.Until == 0 || !g.Config.Live().Proofs.On() {
+		return false, err
+	}
+	if err := g.awaitLedger(ctx); err != nil {
+		return false, err
+	}
+	if err := g.committer.syncDecisions(ctx); err != nil {
+		return false, err
+	}
+	return lacksBefore(g.firstCommittable())
+}
+
+// Inspect implements [intake.Study].
+func (g studyImports) Inspect(patient string) (first int64, isAnalysable bool, err error) {
+	runs, err := g.Store.Recorded(patient, 0, endless)
+	if err != nil || len(runs) == 0 {
+		return 0, false, err
+	}
+	sums, err := g.Store.RecordedBeats(patient, runs[0].From, runs[len(runs)-1].To)
+	return runs[0].From, sums.Analysable > 0, err
+}

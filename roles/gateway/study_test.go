@@ -1,0 +1,368 @@
+package gateway
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/roles/node/health"
+	"statnet/stat"
+	"statnet/store"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// hospital is a running gateway of a study of ten patients. Each file has ten minutes at 60 beats a minute.
+type hospital struct {
+	study
+	t       *testing.T
+	dir     string
+	began   time.Time
+	sources map[string]config.Source
+	isWard  bool
+	stop    func() error
+}
+
+var trueStart = time.Date(2019, 3, 14, 9, 2, 13, 0, time.UTC)
+
+const (
+	beatsAt60  = 600
+	beatsAt120 = 1200
+)
+
+func inHospital(t *testing.T, proofs bool, test func(h *hospital)) {
+	synctest.Test(t, func(t *testing.T) {
+		h := &hospital{study: studyOf(t, studyMode{proofs: proofs}, fsm.Version, 10, nil), t: t, dir: t.TempDir(), began: time.Now(),
+			sources: map[string]config.Source{}, stop: func() error { return nil }}
+		for i := 1; i <= 10; i++ {
+			h.write(fmt.Sprintf("p-%04d", i), beatsAt60)
+		}
+		test(h)
+		must.OK(t, h.stop())
+	})
+}
+
+func inEveryHospital(t *testing.T, test func(t *testing.T, h *hospital)) {
+	for _, proofs := range []bool{false, true} {
+		t.Run(fmt.Sprint("proofs ", proofs), func(t *testing.T) { inHospital(t, proofs, func(h *hospital) { test(h.t, h) }) })
+	}
+}
+
+// write gives a patient a file of just under ten minutes with so many beats, and with the true start.
+func (h *hospital) write(patient string, beats int) {
+	rr := 600_000 / beats
+	text := "RR (ms)\n" + strings.Repeat(fmt.Sprintf("%d\n%d\n", rr-10, rr+10), beats/2-1)
+	h.sources[patient] = config.Source{Kind: config.SourceRR, File: testkit.Write(h.t, filepath.Join(h.dir, patient+".txt"), text), Start: trueStart}
+}
+
+func (h *hospital) now() time.Time {
+	return endOf(firstEpoch + 2).Add(time.Minute + time.Since(h.began))
+}
+
+// start restarts the gateway with the present files.
+func (h *hospital) start() {
+	must.OK(h.t, h.stop())
+	cfg := h.config()
+	cfg.Cluster, cfg.Clock, cfg.InResearchFolder = h.inForce(), clockOf(h.now), !h.isWard
+	for id, source := range h.sources {
+		cfg.Patches = append(cfg.Patches, config.Patch{ID: "f-" + id, Patient: id, Source: source})
+	}
+	if h.build(h.t, cfg, h.openStore(h.t)); h.proofs {
+		h.Keys = realKey{h.t}
+	}
+	h.stop = h.run(h.t)
+	synctest.Wait()
+}
+
+// up is start, after which the gateway imports and commits what it can.
+func (h *hospital) up() {
+	h.start()
+	h.wait(0)
+}
+
+// wait lets time pass, and then has the verifiers accept every SAMPLE.
+func (h *hospital) wait(d time.Duration) {
+	pass(d)
+	h.cutAt(h.now())
+	for pass(time.Minute); len(h.ledger.pending()) > 0; pass(time.Minute) {
+		h.vote(h.t, record.CodeValid)
+	}
+}
+
+func (h *hospital) state(patient string) health.PatchState {
+	all := h.patchStates()
+	return all[slices.IndexFunc(all, func(s health.PatchState) bool { return s.Patient == patient })]
+}
+
+func (h *hospital) askAll() {
+	h.cutAt(h.now())
+	to := h.now().Unix() / 3600 * 12
+	h.ask((firstEpoch-epochsPerWeek)/12*12, func(q *record.Query) {
+		q.Statistic, q.Params, q.Purpose, q.To = string(stat.Patients), perPatient.Params(), "research", uint64(to)*record.WindowGrain
+	})
+}
+
+// expectResult requires an answer that verifiers accept, has all ten patients, and lacks nothing.
+func (h *hospital) expectResult() {
+	h.t.Helper()
+	h.askAll()
+	a, wrong := h.judged(h.t)
+	if wrong != nil || a.Patients() != 10 || len(a.Omissions) > 0 {
+		h.t.Fatalf("outcome %d of %d patients, omissions %v, judged %v\n%s", a.Outcome, a.Patients(), a.Omissions, wrong, h.logs)
+	}
+}
+
+// expectBeats requires the sums of exactly one file that write has made.
+func (h *hospital) expectBeats(patient string, beats int) {
+	h.t.Helper()
+	closed, err := h.closedThrough(patient)
+	must.OK(h.t, err)
+	sums, err := h.Store.RecordedBeats(patient, firstEpoch-epochsPerWeek, closed)
+	must.OK(h.t, err)
+	must.Equal(h.t, int(sums.N), beats-2)
+}
+
+// backUp returns the function that puts the present store back, as a restore does.
+func (h *hospital) backUp() (restore func()) {
+	var dump bytes.Buffer
+	must.OK(h.t, dumpWhole(&dump, h.Store))
+	taken := h.now()
+	return func() {
+		must.OK(h.t, h.stop())
+		h.stop = func() error { return nil }
+		h.path = filepath.Join(h.t.TempDir(), StoreFile)
+		loader, err := store.NewLoader(h.path, store.Options{})
+		must.OK(h.t, err)
+		must.OK(h.t, loader.Load(&dump))
+		h.cutAt(h.now())
+		l := h.ledger.l
+		view := ledgerView{stays: l.State.StaysAt(h.Gateway.path), size: l.State.Size(), now: h.now().Unix() / record.WindowGrain}
+		if h.proofs {
+			view.accepted = int64(l.Index.Last(h.Gateway.path))
+		}
+		_, _, err = restorer{patches: h.Config.Patches}.resume(loader, view, taken.Unix()/record.WindowGrain)
+		must.OK(h.t, err)
+		must.OK(h.t, loader.Install(h.t.Context()))
+	}
+}
+
+func TestAStudyMovesAnOldFileOnceAndHidesItsDate(t *testing.T) {
+	inEveryHospital(t, func(t *testing.T, h *hospital) {
+		h.sources["p-0002"] = config.Source{Kind: config.SourceRR, File: h.sources["p-0002"].File}
+		recent := h.now().Add(-48 * time.Hour).Truncate(time.Hour).UTC()
+		h.sources["p-0003"] = config.Source{Kind: config.SourceRR, File: h.sources["p-0003"].File, Start: recent}
+		testkit.Write(t, h.sources["p-0004"].File, "time,RR (ms)\n"+rowsFrom(trueStart, beatsAt60-2))
+		h.sources["p-0004"] = config.Source{Kind: config.SourceRR, File: h.sources["p-0004"].File}
+		h.up()
+		moved := h.state(patient)
+		must.Equal(t, moved.State, "ended: moved to a later date")
+		must.Equal(t, moved.ImportFrom.Format(time.TimeOnly), "09:00:00")
+		for _, id := range []string{patient, "p-0002", "p-0004"} {
+			if age := h.now().Sub(h.state(id).ImportFrom); age > safeAge+time.Hour || age < safeAge-25*time.Hour {
+				t.Errorf("%s begins %s ago", id, age)
+			}
+		}
+		must.Equal(t, h.state("p-0002").State, "ended")
+		must.Equal(t, h.state("p-0003").ImportFrom, recent)
+		report, err := json.Marshal(h.patchStates())
+		must.OK(t, err)
+		must.Equal(t, bytes.Contains(report, []byte("2019")), false)
+
+		h.wait(48 * time.Hour)
+		h.up()
+		must.Equal(t, h.state(patient), moved)
+		h.expectBeats(patient, beatsAt60)
+		h.expectResult()
+	})
+}
+
+func rowsFrom(start time.Time, n int) (rows string) {
+	for i := range n {
+		rr := 990 + i%2*20
+		start = start.Add(time.Duration(rr) * time.Millisecond)
+		rows += fmt.Sprintf("%s,%d\n", start.Format("2006-01-02T15:04:05.000Z"), rr)
+	}
+	return rows
+}
+
+func TestAFileIsReplacedUntilAResultHasCountedIt(t *testing.T) {
+	inEveryHospital(t, func(t *testing.T, h *hospital) {
+		h.up()
+		h.write(patient, beatsAt120)
+		h.up()
+		must.Equal(t, h.state(patient).State, "ended: moved to a later date; this file has replaced the patient's earlier recording")
+		h.expectBeats(patient, beatsAt120)
+		h.expectResult()
+
+		h.write(patient, beatsAt60)
+		h.up()
+		must.Equal(t, h.state(patient).Kind(), health.Running) // the open query may count her
+		h.expectBeats(patient, beatsAt120)
+		h.release(t)
+		h.wait(0)
+		must.Contains(t, h.state(patient).State, "ended: the recording is not replaced, because an audited result has counted this patient")
+		h.expectBeats(patient, beatsAt120)
+		h.expectResult()
+	})
+}
+
+func TestAReplacementWaitsForTheSamplesOfTheFormerFile(t *testing.T) {
+	inHospital(t, true, func(h *hospital) {
+		h.start()
+		must.Equal(h.t, len(h.ledger.pending()), 2)
+		h.write(patient, beatsAt120)
+		h.start()
+		h.expectBeats(patient, beatsAt60)
+		h.wait(0)
+		h.expectBeats(patient, beatsAt120)
+		h.expectResult()
+	})
+}
+
+func TestAWrongFileErasesNothingAndFailsOnlyItsPatch(t *testing.T) {
+	inEveryHospital(t, func(t *testing.T, h *hospital) {
+		h.up()
+		must.OK(t, os.Remove(h.sources[patient].File))
+		testkit.Write(t, h.sources["p-0002"].File, "time,RR (ms)\n"+rowsFrom(trueStart, 500)+rowsFrom(trueStart, 500))
+		h.write("p-0003", beatsAt120)
+		h.up()
+		must.Equal(t, h.state(patient).State, "ended: the file is missing or cannot be read, and the gateway's log says why; results keep the earlier import")
+		must.Equal(t, h.state("p-0002").State, "failed: the file is missing or cannot be read, and the gateway's log says why")
+		h.expectBeats(patient, beatsAt60)
+		h.expectBeats("p-0002", beatsAt60)
+		h.expectBeats("p-0003", beatsAt120)
+		must.Equal(t, h.isReady(), true)
+	})
+}
+
+func TestALateFileWaitsUntilItsTimeHasPassed(t *testing.T) {
+	inHospital(t, true, func(h *hospital) {
+		t, late := h.t, h.sources[patient]
+		delete(h.sources, patient)
+		h.sources["p-0002"] = config.Source{Kind: config.SourceRR, File: late.File, Start: h.now().Add(-30 * time.Minute)}
+		h.up()
+		late.Start = h.now().Add(2*time.Hour).AddDate(0, 0, -1000)
+		h.sources[patient] = late
+		h.up()
+		waiting := h.state(patient)
+		must.Equal(t, waiting.Kind(), health.Postponed)
+		must.Equal(t, waiting.ImportFrom, late.Start.AddDate(0, 0, 1000).Truncate(5*time.Minute).UTC())
+		must.Equal(t, h.isReady(), true)
+		newest, err := h.Store.LastSample()
+		must.OK(t, err)
+		must.Equal(t, endOf(newest).Before(h.now()), true)
+
+		h.wait(4 * time.Hour)
+		h.wait(5 * time.Minute)
+		must.Equal(t, h.state(patient).Kind(), health.Ended)
+		h.expectResult()
+	})
+}
+
+func TestAnImportOfAnEarlierReleaseNeverMoves(t *testing.T) {
+	inHospital(t, false, func(h *hospital) {
+		h.isWard = true
+		h.up()
+		h.isWard = false
+		h.sources["p-0002"] = config.Source{Kind: config.SourceRR, File: h.sources["p-0002"].File}
+		h.write("p-0003", beatsAt120)
+		h.up()
+		for _, id := range []string{patient, "p-0002"} {
+			must.Equal(h.t, h.state(id).State, "ended")
+			must.Equal(h.t, h.state(id).ImportFrom, trueStart.Truncate(5*time.Minute))
+		}
+		must.Contains(h.t, h.state("p-0003").State, "has replaced")
+	})
+}
+
+func TestAFileWithoutAnAnalysableEpochIsReported(t *testing.T) {
+	inHospital(t, false, func(h *hospital) {
+		testkit.Write(h.t, h.sources[patient].File, "RR (ms)\n"+strings.Repeat("990\n1010\n", 60))
+		h.up()
+		const warning = "no epoch is analysable, so audited results leave this patient out"
+		must.Contains(h.t, h.state(patient).State, warning)
+		must.Contains(h.t, h.logs.String(), warning)
+	})
+}
+
+func TestAGatewayThatIsRestoredFromBeforeALateAndAReplacedFileImportsThemAgain(t *testing.T) {
+	inEveryHospital(t, func(t *testing.T, h *hospital) {
+		delete(h.sources, "p-0002")
+		h.up()
+		restore := h.backUp()
+		h.write(patient, beatsAt120)
+		h.write("p-0002", beatsAt120)
+		h.up()
+		restore()
+		h.up()
+		h.wait(26 * time.Hour)
+		h.wait(5 * time.Minute)
+		h.expectBeats(patient, beatsAt120)
+		h.expectBeats("p-0002", beatsAt120)
+		h.expectResult()
+		h.expectNoEpochSignedTwice()
+	})
+}
+
+func TestARestoredGatewayImportsAgainWhatTheLedgerHasReplaced(t *testing.T) {
+	inHospital(t, true, func(h *hospital) {
+		h.up()
+		restore := h.backUp()
+		h.write(patient, beatsAt120)
+		h.up()
+		restore()
+		h.write(patient, beatsAt60) // the file of the backup, whose commitments the ledger has dropped
+		h.up()
+		h.wait(26 * time.Hour)
+		h.wait(5 * time.Minute)
+		h.expectResult()
+		h.expectNoEpochSignedTwice()
+	})
+}
+
+func TestARestoredGatewayContradictsNoResult(t *testing.T) {
+	inEveryHospital(t, func(t *testing.T, h *hospital) {
+		delete(h.sources, "p-0002")
+		h.up()
+		restore := h.backUp()
+		h.write(patient, beatsAt120)
+		h.write("p-0002", beatsAt120)
+		h.up()
+		h.expectResult()
+		h.release(t)
+		restore()
+		signed := len(h.samples())
+		h.up()
+		h.wait(26 * time.Hour)
+		for _, p := range h.collector.Status().Patches {
+			must.ContainsIf(t, p.Summary(), "failed: "+errCountedElsewhere.Error(), p.Patient == patient || p.Patient == "p-0002")
+		}
+		must.Equal(t, len(h.samples()), signed)
+		h.askAll()
+		a, wrong := h.judged(t)
+		must.OK(t, wrong)
+		must.Equal(t, slices.Contains(a.AllPatients(), h.memberOf("p-0002").pseudonym), false)
+		must.Equal(t, slices.Contains(a.AllPatients(), h.memberOf(patient).pseudonym), false)
+	})
+}
+
+// expectNoEpochSignedTwice compares the store's SAMPLEs with those that the ledger has accepted.
+func (h *hospital) expectNoEpochSignedTwice() {
+	h.t.Helper()
+	must.OK(h.t, h.Store.Samples(0, func(k int64, sm store.Sample) error {
+		if _, leaf, _ := h.ledger.l.Index.Accepted(h.Gateway.path, uint64(k)); !bytes.Equal(leaf, sm.Leaf) {
+			return fmt.Errorf("the SAMPLE of epoch %d is not the ledger's", k)
+		}
+		return nil
+	}))
+}
