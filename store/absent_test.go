@@ -63,3 +63,25 @@ func TestALossIsDecidedOnce(t *testing.T) {
 	must.OK(t, s.DecideLoss(first))
 	expect(s, store.Loss{}, true)
 }
+
+func TestAReplacementLeavesTheOldRecordingOrTheNewOne(t *testing.T) {
+	s := open(t)
+	recording := func(state string, at int64) store.PatientBatch {
+		return store.PatientBatch{Beats: []ecg.Beat{{At: at, RR: 800}}, State: []byte(state), Until: at + 2*epochUs}
+	}
+	expect := func(state string, at int64) {
+		t.Helper()
+		s.restart(t)
+		got, err := s.State(patient)
+		must.OK(t, err)
+		must.Equal(t, string(got), state)
+		runs, err := s.Recorded(patient, 0, epoch0+10)
+		must.OK(t, err)
+		must.Equal(t, runs, []store.Run{{From: at / epochUs, To: at/epochUs + 1}})
+	}
+	add(t, s, recording("old", start+epochUs))
+	must.Is(t, s.Replace(patient, []store.PatientBatch{recording("new", start), recording("new", -1)}), store.ErrBatch)
+	expect("old", start+epochUs)
+	must.OK(t, s.Replace(patient, []store.PatientBatch{recording("new", start)}))
+	expect("new", start)
+}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/crypto/zk"
 	"statnet/roles/node/health"
 	"statnet/stat"
 	"statnet/store"
@@ -28,6 +30,7 @@ type hospital struct {
 	t       *testing.T
 	dir     string
 	began   time.Time
+	skipped atomic.Int64 // nanoseconds
 	sources map[string]config.Source
 	isWard  bool
 	stop    func() error
@@ -66,7 +69,7 @@ func (h *hospital) write(patient string, beats int) {
 }
 
 func (h *hospital) now() time.Time {
-	return endOf(firstEpoch + 2).Add(time.Minute + time.Since(h.began))
+	return endOf(firstEpoch + 2).Add(time.Minute + time.Since(h.began) + time.Duration(h.skipped.Load()))
 }
 
 // start restarts the gateway with the present files.
@@ -87,12 +90,19 @@ func (h *hospital) start() {
 // up is start, after which the gateway imports and commits what it can.
 func (h *hospital) up() {
 	h.start()
-	h.wait(0)
+	h.settle()
 }
 
-// wait lets time pass, and then has the verifiers accept every SAMPLE.
-func (h *hospital) wait(d time.Duration) {
-	pass(d)
+// skip sets all clocks forward, and lets the running gateway notice.
+func (h *hospital) skip(d time.Duration) {
+	h.skipped.Add(int64(d))
+	h.cutAt(h.now())
+	pass(5 * time.Minute)
+	h.settle()
+}
+
+// settle has the verifiers accept every SAMPLE.
+func (h *hospital) settle() {
 	h.cutAt(h.now())
 	for pass(time.Minute); len(h.ledger.pending()) > 0; pass(time.Minute) {
 		h.vote(h.t, record.CodeValid)
@@ -117,7 +127,8 @@ func (h *hospital) expectResult() {
 	h.t.Helper()
 	h.askAll()
 	a, wrong := h.judged(h.t)
-	if wrong != nil || a.Patients() != 10 || len(a.Omissions) > 0 {
+	isLack := func(o record.Omission) bool { return o.Cause != record.CauseNoBeats }
+	if wrong != nil || a.Patients() != 10 || slices.ContainsFunc(a.Omissions, isLack) {
 		h.t.Fatalf("outcome %d of %d patients, omissions %v, judged %v\n%s", a.Outcome, a.Patients(), a.Omissions, wrong, h.logs)
 	}
 }
@@ -178,7 +189,7 @@ func TestAStudyMovesAnOldFileOnceAndHidesItsDate(t *testing.T) {
 		must.OK(t, err)
 		must.Equal(t, bytes.Contains(report, []byte("2019")), false)
 
-		h.wait(48 * time.Hour)
+		h.skip(48 * time.Hour)
 		h.up()
 		must.Equal(t, h.state(patient), moved)
 		h.expectBeats(patient, beatsAt60)
@@ -209,7 +220,7 @@ func TestAFileIsReplacedUntilAResultHasCountedIt(t *testing.T) {
 		must.Equal(t, h.state(patient).Kind(), health.Running) // the open query may count her
 		h.expectBeats(patient, beatsAt120)
 		h.release(t)
-		h.wait(0)
+		h.settle()
 		must.Contains(t, h.state(patient).State, "ended: the recording is not replaced, because an audited result has counted this patient")
 		h.expectBeats(patient, beatsAt120)
 		h.expectResult()
@@ -223,7 +234,7 @@ func TestAReplacementWaitsForTheSamplesOfTheFormerFile(t *testing.T) {
 		h.write(patient, beatsAt120)
 		h.start()
 		h.expectBeats(patient, beatsAt60)
-		h.wait(0)
+		h.settle()
 		h.expectBeats(patient, beatsAt120)
 		h.expectResult()
 	})
@@ -242,6 +253,10 @@ func TestAWrongFileErasesNothingAndFailsOnlyItsPatch(t *testing.T) {
 		h.expectBeats("p-0002", beatsAt60)
 		h.expectBeats("p-0003", beatsAt120)
 		must.Equal(t, h.isReady(), true)
+		h.askAll()
+		counted := h.answered(t).AllPatients()
+		must.Equal(t, len(counted), 9)
+		must.Equal(t, slices.Contains(counted, h.memberOf("p-0002").pseudonym), false) // a result would fix her former file
 	})
 }
 
@@ -262,8 +277,7 @@ func TestALateFileWaitsUntilItsTimeHasPassed(t *testing.T) {
 		must.OK(t, err)
 		must.Equal(t, endOf(newest).Before(h.now()), true)
 
-		h.wait(4 * time.Hour)
-		h.wait(5 * time.Minute)
+		h.skip(4 * time.Hour)
 		must.Equal(t, h.state(patient).Kind(), health.Ended)
 		h.expectResult()
 	})
@@ -305,8 +319,7 @@ func TestAGatewayThatIsRestoredFromBeforeALateAndAReplacedFileImportsThemAgain(t
 		h.up()
 		restore()
 		h.up()
-		h.wait(26 * time.Hour)
-		h.wait(5 * time.Minute)
+		h.skip(26 * time.Hour)
 		h.expectBeats(patient, beatsAt120)
 		h.expectBeats("p-0002", beatsAt120)
 		h.expectResult()
@@ -323,8 +336,7 @@ func TestARestoredGatewayImportsAgainWhatTheLedgerHasReplaced(t *testing.T) {
 		restore()
 		h.write(patient, beatsAt60) // the file of the backup, whose commitments the ledger has dropped
 		h.up()
-		h.wait(26 * time.Hour)
-		h.wait(5 * time.Minute)
+		h.skip(26 * time.Hour)
 		h.expectResult()
 		h.expectNoEpochSignedTwice()
 	})
@@ -343,7 +355,7 @@ func TestARestoredGatewayContradictsNoResult(t *testing.T) {
 		restore()
 		signed := len(h.samples())
 		h.up()
-		h.wait(26 * time.Hour)
+		h.skip(26 * time.Hour)
 		for _, p := range h.collector.Status().Patches {
 			must.ContainsIf(t, p.Summary(), "failed: "+errCountedElsewhere.Error(), p.Patient == patient || p.Patient == "p-0002")
 		}
@@ -365,4 +377,19 @@ func (h *hospital) expectNoEpochSignedTwice() {
 		}
 		return nil
 	}))
+}
+
+func TestAStudyImportsAgainWhatHasExpiredUnproven(t *testing.T) {
+	inHospital(t, true, func(h *hospital) {
+		h.rec.onEpoch = func(zk.EpochStatement) error { return errDown }
+		h.up()
+		first := h.state(patient).ImportFrom
+		must.OK(h.t, h.stop())
+		h.stop, h.rec.onEpoch = func() error { return nil }, nil
+		h.skipped.Add(int64(4 * 24 * time.Hour))
+		h.cutAt(h.now())
+		h.up()
+		must.Equal(h.t, h.state(patient).ImportFrom, first.AddDate(0, 0, 4))
+		h.expectResult()
+	})
 }

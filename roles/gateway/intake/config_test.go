@@ -70,7 +70,7 @@ func TestMissingFiles(t *testing.T) {
 		if _, err := New(Config{Patches: patches, Clock: testClock{}, Log: slog.New(slog.DiscardHandler)}); err != nil {
 			t.Errorf("New = %v", err)
 		}
-		if err := Check(&config.Node{Patches: patches}); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if err := Check(&config.Node{Patches: patches}, false); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("Check = %v, want %q", err, want)
 		}
 	}
