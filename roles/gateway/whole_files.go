@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"statnet/chain/disclosure"
+	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/roles/gateway/intake"
@@ -27,14 +28,14 @@ func (g *Gateway) lacksPartOfFile(p *plan, segments []segment, omissions []recor
 	if err != nil || !intake.FromFile(state) {
 		return false, err
 	}
-	if !intake.IsImported(state) {
+	if !intake.IsImported(state) || g.collector.State(x.id) == intake.Failed && g.isStudy() { // the stored file is then a former one
 		return true, nil
 	}
 	runs, err := g.Store.Recorded(x.id, 0, endless)
 	if err != nil || len(runs) == 0 {
 		return false, err
 	}
-	if p.query.Proven() && runs[0].From < g.committer.since.Load() {
+	if p.query.Proven() && g.ledgerSatisfies(func(s *fsm.State) bool { return runs[0].From < epochAt(s.ProofsFrom()) }) {
 		return true, nil
 	}
 	if err := g.checkWindow(p, x.member, store.Run{From: runs[0].From, To: runs[len(runs)-1].To}); err != nil {
