@@ -16,6 +16,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/node"
 	"statnet/roles/node/founding"
+	"statnet/roles/node/grants"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/node/provision"
 )
@@ -85,7 +86,7 @@ func defaultFolder(m founding.Machine, r Request) (dir string, installs bool) {
 
 // printNextCommands says how the machine's nodes are started, and what its queriers can ask.
 func printNextCommands(f *founding.Founder) error {
-	var commands []string
+	var commands, cautions []string
 	var origin string
 	for _, m := range f.Machine.Nodes {
 		file := filepath.Join(f.NodeDir(m), provision.NodeFile)
@@ -94,11 +95,17 @@ func printNextCommands(f *founding.Founder) error {
 			return nodeconfig.Explain("read "+file, file, err)
 		}
 		origin = n.Origin
+		if m.Role == config.RoleQuerier {
+			cautions = grants.Cautions(n.Cluster)
+		}
 		for _, command := range commandsOf(f, n, file) {
 			if !slices.Contains(commands, command) {
 				commands = append(commands, command)
 			}
 		}
+	}
+	for _, caution := range cautions {
+		fmt.Fprintln(f.Out, caution)
 	}
 	fmt.Fprintf(f.Out, "%s has joined %s. Next:\n\n  %s\n", f.Machine, origin, strings.Join(commands, "\n  "))
 	return nil

@@ -237,15 +237,3 @@ func CheckFirstPolicy(file string, c *config.Cluster) error {
 func CheckWardPolicy(file string, w *config.Ward) error {
 	return CheckFirstPolicy(file, w.Cluster(func(string, string) config.Hex { return nil }))
 }
-
-// PooledResearchAdvice returns the advice for a policy with a research rule that allows pooled results,
-// or "" for any other.
-func PooledResearchAdvice(policy []config.Rule) string {
-	isPooledResearch := func(r config.Rule) bool {
-		return r.Purpose == "research" && slices.ContainsFunc(pooledQueries(), func(spec stat.Spec) bool { return allows(r, spec) })
-	}
-	if !slices.ContainsFunc(policy, isPooledResearch) {
-		return ""
-	}
-	return "A pooled result uses up its time for --stat patients. To compare groups, grant only patients."
-}
