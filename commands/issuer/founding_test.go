@@ -98,7 +98,7 @@ func TestTheIssuerServesAFounderThatReturnsLate(t *testing.T) {
 	late, _, err := statnet(t, token+"\nyes\n", "enroll", "-", "-f", file, "--dir", dir)
 	must.OK(t, err)
 	must.HasPrefix(t, late, first)
-	must.Contains(t, late, "\n  statnet query --stat summary --min-cohort 11 --from ")
+	must.Contains(t, late, "\n  statnet query --stat summary --cohort ")
 
 	again, _, err := statnet(t, "", "enroll", token, "-f", file, "--dir", dir)
 	must.OK(t, err)

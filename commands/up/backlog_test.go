@@ -40,7 +40,7 @@ func TestUpSaysHowFarTheGatewaysAre(t *testing.T) {
 					return &health.Cluster{Nodes: []health.Node{n}}
 				}
 				var said strings.Builder
-				caughtUp, lost := followBacklog(t.Context(), poll, tt.areStarting, &console{out: &said, err: &said})
+				caughtUp, lost := followBacklog(t.Context(), poll, never, tt.areStarting, &console{out: &said, err: &said})
 				must.Equal(t, caughtUp, tt.caughtUp)
 				must.Equal(t, len(lost), 0)
 				must.Equal(t, said.String(), tt.said)
@@ -61,10 +61,21 @@ func TestUpWarnsOnceOfLostImportsAndDoesNotWaitForThem(t *testing.T) {
 				{Path: "gateway/gw-2", Role: config.RoleGateway, Health: health.LostImports}}}
 		}
 		var said strings.Builder
-		isDone, lost := followBacklog(t.Context(), poll, true, &console{out: &said, err: &said})
+		isDone, lost := followBacklog(t.Context(), poll, never, true, &console{out: &said, err: &said})
 		must.Equal(t, isDone, true)
 		must.Equal(t, lost, []string{"gw-2"})
 		must.Equal(t, strings.Count(said.String(), "gateway/gw-2 has lost gateway.db"), 1)
 		must.Contains(t, said.String(), "statnet restore FILE")
+	})
+}
+
+func never() bool { return false }
+
+func TestUpHasNotCaughtUpWhileAFileIsRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		left := 3
+		isDone, _ := followBacklog(t.Context(), func() *health.Cluster { return &health.Cluster{} }, func() bool { left--; return left > 0 }, true, quiet())
+		must.Equal(t, isDone, true)
+		must.Equal(t, left, 0)
 	})
 }

@@ -16,26 +16,11 @@ import (
 	"statnet/roles/node/health"
 )
 
-const (
-	// reportDelay is how long after an import its gateway's report may still call the file running.
-	reportDelay = 10 * time.Second
-
-	// fileEndsInterval is the time between two updates of the queriers' [node.FileEnds].
-	fileEndsInterval = 5 * time.Second
-)
-
-// fetchReports returns nil if the reports cannot be read.
-func (r *roster) fetchReports(ctx context.Context) []health.Patch {
-	fetched, _ := health.FetchPatches(ctx, r.operator) // the callers ask again
-	if fetched == nil {
-		return nil
-	}
-	return fetched.Patches
-}
+// fileEndsInterval is the time between two updates of the queriers' [node.FileEnds].
+const fileEndsInterval = 5 * time.Second
 
 // noteImports stores what the gateways of a research cluster have imported, once they have caught up.
-func (w *ward) noteImports(ctx context.Context, r *roster, c *console) {
-	reports := w.recordings.awaitReports(ctx, func() []health.Patch { return r.fetchReports(ctx) })
+func (w *ward) noteImports(reports []health.Patch, c *console) {
 	if err := w.storeRecordings(importedPatients(reports)); err != nil {
 		c.warn("store the checksums and times of the recordings: %v", err)
 	}
@@ -53,22 +38,6 @@ func (w *ward) followFileEnds(ctx context.Context, fetch func() []health.Patch, 
 		}
 		hasFailed = err != nil
 	}
-}
-
-// awaitReports returns the first reports in which no file is running, or else those after reportDelay.
-func (all catalogue) awaitReports(ctx context.Context, fetch func() []health.Patch) []health.Patch {
-	isRunning := func(p health.Patch) bool {
-		_, isFile := all[p.Patient]
-		return isFile && p.Kind() == health.Running
-	}
-	ctx, cancel := context.WithTimeout(ctx, reportDelay)
-	defer cancel()
-	reports := fetch()
-	for slices.ContainsFunc(reports, isRunning) && ctx.Err() == nil {
-		clock.Sleep(ctx, time.Second)
-		reports = fetch()
-	}
-	return reports
 }
 
 // shareFileEnds tells the queriers in the ward's folder when each imported file ends. It writes only what has changed.
@@ -118,7 +87,7 @@ var withoutEnd = []health.Kind{health.Running, health.Connected, health.Down, he
 // the others, whose state says nothing about an earlier import.
 func (all catalogue) updateEnds(ends node.FileEnds, reports []health.Patch) {
 	for _, p := range reports {
-		end, isKnown := all[p.Patient].end()
+		end, isKnown := all.withReports([]health.Patch{p}, p.Patient).end()
 		switch {
 		case slices.Contains(withoutEnd, p.Kind()):
 			delete(ends, p.Patient)

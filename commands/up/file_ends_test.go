@@ -51,20 +51,11 @@ func TestOnlyAnImportedFileHasAnEnd(t *testing.T) {
 	}
 }
 
-func TestUpWaitsBrieflyForTheReportOfAnImport(t *testing.T) {
-	for lag, want := range map[time.Duration]health.Kind{0: health.Ended, 3 * time.Second: health.Ended, time.Hour: health.Running} {
-		synctest.Test(t, func(t *testing.T) {
-			began := time.Now()
-			got := catalogue{"file": {}}.awaitReports(t.Context(), func() []health.Patch {
-				if time.Since(began) < lag {
-					return reportOf("file", "running")
-				}
-				return append(reportOf("file", "ended"), reportOf("synthetic", "running")...)
-			})
-			must.Equal(t, got[0].Kind(), want)
-			must.Equal(t, time.Since(began), min(lag, reportDelay))
-		})
-	}
+func TestAReportedPeriodReplacesTheStoredOne(t *testing.T) {
+	reports, ends := reportOf("file", "ended"), node.FileEnds{}
+	reports[0].ImportFrom, reports[0].ImportTo = time.Unix(90000, 0), time.Unix(99000, 0)
+	catalogue{"file": {span: record.Span{From: 600, To: 9000}}}.updateEnds(ends, reports)
+	must.Equal(t, ends["file"].End.Unix(), int64(99000))
 }
 
 // studyWithDoctor returns a study of one file, and its querier.
@@ -74,7 +65,7 @@ func studyWithDoctor(t *testing.T) (*ward, *config.Node) {
 	testkit.Write(t, file, string(testkit.Read(t, file))+"queriers: [{id: dr-a}]\n")
 	w, _, err := open(t, options{dir: t.TempDir(), file: file})
 	must.OK(t, err)
-	w.recordings = w.findRecordings(quiet())
+	w.recordings = w.findRecordings(nil, nil, quiet())
 	doctor, err := config.ReadNode(w.file("dr-a"))
 	must.OK(t, err)
 	return w, doctor
@@ -97,7 +88,7 @@ func TestAFileThatIsGoneNeedsItsLastHeartbeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _, err := open(t, options{dir: t.TempDir(), file: studyFile(t, undatedList)})
 		must.OK(t, err)
-		w.recordings = w.findRecordings(quiet())
+		w.recordings = w.findRecordings(nil, nil, quiet())
 		end, _ := w.recordings["p-0001"].end()
 		whole, half := reportOf("p-0001", "ended")[0], reportOf("p-0001", "ended")[0]
 		whole.LastBeat, half.LastBeat = end.Add(-time.Second), end.Add(-2*time.Minute)

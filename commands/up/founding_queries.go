@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/roles/node/filesource"
@@ -20,45 +19,40 @@ func FoundedQueries(w *config.Ward, c *config.Cluster, querier string, created t
 }
 
 // foundedQueries returns the first queries of each querier as the ledger now allows them, and what they lack.
-func (w *ward) foundedQueries(state *fsm.State, created time.Time) (queries map[string][]query, cautions []string) {
-	c, erased := state.Cluster(), erasedPatients(state, w.folders())
+func (w *ward) foundedQueries(s study) (queries map[string][]query, cautions []string) {
+	c := s.state.Cluster()
 	queries = map[string][]query{}
-	var all []query
 	for _, id := range c.MemberIDs(config.RoleQuerier) {
-		for _, q := range firstQueries(w.Ward, c, id, created) {
-			if q.window.Empty() { // it ends now, and so has the present members
-				queries[id] = append(queries[id], q)
-				continue
+		for _, q := range firstQueries(w.Ward, c, id, time.Unix(int64(s.created), 0)) {
+			if q.hasDefaultWindow && s.predatesDefault(q.cohort) {
+				q.hasDefaultWindow, q.window.From = false, min(q.window.From, s.windowAround(s.datedPatients(), q.grain()).From)
 			}
-			if from := firstProvenStart(state, q.grain()); from > q.window.From {
-				q.window.From, cautions = from, []string{proofsCaution(state)}
+			if from := firstProvenStart(s.state, q.grain()); from > q.window.From && !q.window.Empty() && !q.hasDefaultWindow {
+				if q.window.From, cautions = from, []string{proofsCaution(s.state)}; q.window.Empty() {
+					continue
+				}
 			}
-			if !q.window.Empty() {
-				q.size = len(membersIn(state, q.cohort, q.window, erased))
-				queries[id] = append(queries[id], q)
-			}
+			queries[id] = append(queries[id], q)
 		}
-		all = append(all, queries[id]...)
 	}
-	return queries, append(cautions, sharedPatientCautions(all)...)
+	return queries, cautions
 }
 
-// firstQueries returns one pooled query and one of the statistic patients for each cohort, as far as a
-// querier may run them, or else one of a patient.
+// firstQueries returns the queries of a querier's cohorts, or else one of a patient.
 func firstQueries(w *config.Ward, c *config.Cluster, querier string, created time.Time) (queries []query) {
 	rules := c.Rules(querier)
-	for _, cohort := range c.Cohorts {
-		if q, ok := grantedQuery(rules, sumSpecs(), cohort.ID, cohort.Patients); ok {
-			queries = append(queries, q)
-		}
-	}
-	queries = append(queries, foundedPatientsQueries(w, c, rules)...)
+	queries = slices.DeleteFunc(cohortQueries(c, rules), func(q query) bool { return q.countsPatients() && !hasRecordings(w, q.rule) })
 	if q, ok := lastDayQuery(rules); ok && len(queries) == 0 {
 		queries = append(queries, q)
 	}
-	for i, q := range queries {
-		if hasRecordings(w, q.rule) {
-			queries[i].window = onGrain(filesource.FoundedPeriod(w, created), q.grain())
+	for i := range queries {
+		q := &queries[i]
+		if !hasRecordings(w, q.rule) {
+			continue
+		}
+		q.window, q.hasDefaultWindow = onGrain(filesource.FoundedPeriod(w, created), q.grain()), q.isResearch()
+		if q.isOpen = !q.isResearch() && filesource.IsStudy(c.Policy, nil); q.isOpen { // a late file lies after the founding
+			q.window.To = record.Always
 		}
 	}
 	return queries
@@ -67,10 +61,7 @@ func firstQueries(w *config.Ward, c *config.Cluster, querier string, created tim
 // hasRecordings reports whether the gateways read files. A copy of the file need not list any patch, and
 // the purpose then decides: a window that ends now would release a part of each recording.
 func hasRecordings(w *config.Ward, r config.Rule) bool {
-	var patches []config.Patch
-	for _, g := range w.Gateways {
-		patches = append(patches, g.Patches...)
-	}
+	patches := patchesOf(w)
 	if len(patches) == 0 {
 		return r.Purpose == "research"
 	}

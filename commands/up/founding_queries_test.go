@@ -3,7 +3,6 @@ package up
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"statnet/chain/record"
 	"statnet/config"
@@ -20,32 +19,16 @@ func foundedOnFiles(t *testing.T) *ward {
 	return &ward{Ward: described, dir: t.TempDir()}
 }
 
-func TestAFoundedQueryCountsTheMembersOfItsWindow(t *testing.T) {
-	for name, change := range map[string]func(*fsmtest.Ward){
-		"an admission": func(l *fsmtest.Ward) { l.Place("p-0007", "gw-1") },
-		"a discharge":  func(l *fsmtest.Ward) { l.Discharge("p-0001") },
-	} {
-		t.Run(name, func(t *testing.T) {
-			l := fsmtest.NewWard(fsmtest.Keyed(t, fsmtest.Options{}))
-			created := time.UnixMilli(int64(l.NowMS))
-			change(l)
-			queries, cautions := foundedOnFiles(t).foundedQueries(l.State, created)
-			must.Equal(t, queries["dr-b"][0].size, 6)
-			must.Equal(t, len(cautions), 0)
-		})
-	}
-}
-
 func TestAFoundedQueryBeginsNoEarlierThanLateProofs(t *testing.T) {
 	const day = 24 * hour
 	l := fsmtest.Keyed(t, fsmtest.Options{})
 	from, manifest := l.NowMS/1000/hour*hour-3*day, fsmtest.Digest("keys")
 	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterProofs, Manifest: manifest[:], From: from}))
-	queries, cautions := foundedOnFiles(t).foundedQueries(l.State, time.Unix(int64(from+day), 0))
+	queries, cautions := foundedOnFiles(t).foundedQueries(study{state: l.State, created: from + day})
 	must.Equal(t, queries["dr-a"][0].window.From, from)
 	must.Contains(t, strings.Join(cautions, "\n"), "proofs begin at "+formatUnix(from))
 
-	queries, cautions = foundedOnFiles(t).foundedQueries(l.State, time.Unix(int64(from-day), 0))
+	queries, cautions = foundedOnFiles(t).foundedQueries(study{state: l.State, created: from - day})
 	must.Equal(t, len(queries["dr-a"]), 0)
 	must.Contains(t, strings.Join(cautions, "\n"), "proofs begin at")
 }

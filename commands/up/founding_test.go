@@ -126,13 +126,12 @@ func TestTheFirstQueriesOfAFoundedCluster(t *testing.T) {
 	const (
 		file = ", patches: [{id: f, patient: a, source: {kind: rr, file: a.txt}}]"
 		live = ", patches: [{id: f, patient: a, source: {kind: synth, live: true}}]"
-		week = "--from 2026-11-13T11:00:00Z --to 2026-11-20T11:00:00Z"
 	)
 	for name, tt := range map[string]struct{ patches, querier, want string }{
-		"research on files":                 {file, "res", "query --stat variance --min-cohort 12 " + week},
-		"research, a copy without patches":  {"", "res", "query --stat variance --min-cohort 12 " + week},
-		"research on live patches":          {live, "res", "query --stat variance --min-cohort 12 --window 24h"},
-		"treatment on files":                {file, "dr", "query --stat variance " + week},
+		"research on files":                 {file, "res", "query --stat variance --cohort all"},
+		"research, a copy without patches":  {"", "res", "query --stat variance --cohort all"},
+		"research on live patches":          {live, "res", "query --stat variance --cohort all --window 24h"},
+		"treatment on files":                {file, "dr", "query --stat variance --from 2026-11-13T11:00:00Z"},
 		"treatment, a copy without patches": {"", "dr", "query --stat variance --window 24h"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -150,8 +149,8 @@ func TestAnEditedFileOfAFoundedClusterNamesTheGatewaysSettings(t *testing.T) {
 	w, _, err := open(t, o)
 	must.OK(t, err)
 	testkit.Edit(t, o.file, func(text []byte) []byte { return []byte(strings.Replace(string(text), "a.txt", "b.txt", 1)) })
-	var report strings.Builder
-	must.Equal(t, cli.Report(&report, w.compareFile(o.file, &console{out: io.Discard, err: io.Discard})), cli.Usage)
-	must.Contains(t, report.String(), "applies no edit", w.file("gw-a"))
-	must.Lacks(t, report.String(), "patient admit")
+	_, said, err := open(t, o)
+	must.OK(t, err)
+	must.Contains(t, said, "is ignored", "node.yaml in "+w.folder(""))
+	must.Lacks(t, said, "patient admit")
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -31,12 +30,10 @@ type query struct {
 
 	cohort   string   // "" for named patients
 	patients []string // the named patients, or the members of the cohort whose recordings it has
-	size     int      // the number of patients in its whole result, or 0 if that is unknown
 	window   record.Span
-	isOpen   bool // it has no --to, and so follows the live patches
+	isOpen   bool // it has no --to, and so follows the live patches and late files
 
-	note      string // why it is omitted, or repeats an earlier result
-	isOmitted bool
+	hasDefaultWindow bool // and none of its own
 }
 
 // grantedQuery returns a query of the first of specs that the rules allow for a cohort or, without
@@ -49,7 +46,7 @@ func grantedQuery(rules []config.Rule, specs []stat.Spec, cohort string, patient
 				namesSubject = len(without(patients, r.Patients)) == 0
 			}
 			if namesSubject && fsm.Covers(r, spec) && slices.Contains(r.Signals, string(spec.Signal)) {
-				return query{spec: spec, rule: r, cohort: cohort, patients: patients, size: len(patients)}, true
+				return query{spec: spec, rule: r, cohort: cohort, patients: patients}, true
 			}
 		}
 	}
@@ -95,7 +92,7 @@ func (q query) command(rules []config.Rule) string {
 	}
 	namesOthers := func(r config.Rule) bool { return len(without(r.Patients, q.patients)) > 0 }
 	switch {
-	case q.countsPatients():
+	case q.countsPatients(), q.isResearch():
 		text += " --cohort " + q.cohort
 	case q.cohort != "" && len(cohortsOf(rules)) == 1:
 	case q.cohort != "":
@@ -103,10 +100,9 @@ func (q query) command(rules []config.Rule) string {
 	case q.spec.Statistic != stat.Course || slices.ContainsFunc(rules, namesOthers):
 		text += " --patient " + strings.Join(slices.Sorted(slices.Values(q.patients)), ",")
 	}
-	if q.needsAllPatients() {
-		text += " --min-cohort " + strconv.Itoa(q.size)
-	}
 	switch {
+	case q.hasDefaultWindow:
+		return text
 	case q.window.Empty():
 		return text + " --window 24h"
 	case q.isOpen:
@@ -118,28 +114,21 @@ func (q query) command(rules []config.Rule) string {
 // grain returns the number of seconds of which the ends of the window must be multiples.
 func (q query) grain() uint64 { return uint64(q.rule.Grain.Std() / time.Second) }
 
-// needsAllPatients reports whether the query should be refused while a patient is missing. For
-// research, disclosure control would refuse the whole result after a partial one. The statistic patients
-// would by default also require the members who have no recording.
-func (q query) needsAllPatients() bool {
-	needsAll := q.rule.Purpose == "research" || q.countsPatients()
-	return needsAll && q.cohort != "" && q.size > 0
-}
-
 // study finds the queries that have every heartbeat of a research cluster's recordings.
 type study struct {
 	state      *fsm.State
 	recordings catalogue
 	live       []string // the patients with live patches
-	erased     []record.Pseudonym
-	now        uint64 // Unix seconds
+
+	created, now uint64 // Unix seconds; the first is the time of GENESIS
 }
 
 // queriesOf returns the trends, the sums and the queries of the statistic patients that
 // a querier with these rules may run.
 func (s study) queriesOf(rules []config.Rule) []query {
 	var sums []query
-	left := s.datedPatients()
+	whole := s.wholeQueries(rules)
+	left := without(s.datedPatients(), patientsOf(slices.DeleteFunc(slices.Clone(whole), query.countsPatients)))
 	for i, cohort := range cohortsOf(rules) {
 		sums = append(sums, s.sums(rules, cohort, s.membersOf(cohort))...)
 		left = without(left, patientsOf(sums))
@@ -155,7 +144,7 @@ func (s study) queriesOf(rules []config.Rule) []query {
 			trends = append(trends, q)
 		}
 	}
-	return slices.Concat(trends, sums, s.patientsQueries(rules))
+	return slices.Concat(trends, sums, whole)
 }
 
 // datedPatients returns the patients whose recording has a known start, the earliest first.
@@ -182,7 +171,7 @@ func (s study) pseudonym(patient string) record.Pseudonym {
 // far apart. Its window encloses those of other patients too, so it also suits another --cohort.
 func (s study) sums(rules []config.Rule, cohort string, patients []string) (sums []query) {
 	q, ok := grantedQuery(rules, sumSpecs(), cohort, patients)
-	if !ok {
+	if !ok || q.isResearch() {
 		return nil
 	}
 	grain := q.grain()
@@ -196,51 +185,11 @@ func (s study) sums(rules []config.Rule, cohort string, patients []string) (sums
 		left = left[n:]
 		reachesNow := len(left) == 0 && fits(record.Span{From: q.window.From, To: s.now})
 		q.isOpen = len(s.live) > 0 && reachesNow
-		q.size = s.sizeOf(q)
 		if fits(q.window) && s.isAuthorised(q) {
 			sums = append(sums, q)
 		}
 	}
 	return sums
-}
-
-// sizeOf returns the number of patients in the whole result of a cohort's query. It includes those whose
-// files cannot be read, so that the query is refused without them.
-func (s study) sizeOf(q query) (size int) {
-	expected, window := slices.Concat(q.patients, without(s.recordings.patients(), s.datedPatients())), q.window
-	if q.isOpen {
-		expected, window.To = append(expected, s.live...), record.Always
-	}
-	members := membersIn(s.state, q.cohort, window, s.erased)
-	for _, p := range expected {
-		if slices.Contains(members, s.pseudonym(p)) {
-			size++
-		}
-	}
-	return size
-}
-
-// membersIn returns the patients who belonged to a cohort at any time in a window, except the erased ones.
-func membersIn(state *fsm.State, cohort string, window record.Span, erased []record.Pseudonym) []record.Pseudonym {
-	return without(state.PatientsOf(&record.Query{Cohort: cohort, From: window.From, To: window.To}), erased)
-}
-
-// erasedPatients returns the patients whom the given gateways have erased. The ledger does not record an
-// erasure, but each follows a discharge and removes the patient's patch from node.yaml.
-func erasedPatients(state *fsm.State, nodes []*config.Node) (erased []record.Pseudonym) {
-	for _, n := range nodes {
-		for _, stay := range state.StaysAt(n.Role + "/" + n.ID) {
-			p := record.PseudonymOf(state.Cluster().Name, stay.Patient)
-			stays := state.StaysOf(p)
-			last := stays[len(stays)-1]
-			isDischargedHere := last.Gateway == stay.Gateway && !last.Lasts()
-			hasPatch := slices.ContainsFunc(n.Patches, func(patch config.Patch) bool { return patch.Patient == stay.Patient })
-			if isDischargedHere && !hasPatch {
-				erased = append(erased, p)
-			}
-		}
-	}
-	return erased
 }
 
 // firstProvenStart returns the earliest start of a window on the grain that the verifiers allow.
@@ -315,33 +264,25 @@ func (s study) isAuthorised(q query) bool {
 
 // cautions returns a sentence for each way in which the queries lack recordings.
 func (s study) cautions(queries []query) (lines []string) {
-	if undated := without(s.recordings.patients(), s.datedPatients()); len(undated) > 0 {
+	windowed := slices.DeleteFunc(slices.Clone(queries), func(q query) bool { return q.hasDefaultWindow })
+	if undated := without(s.recordings.patients(), s.datedPatients()); len(undated) > 0 && len(windowed) > 0 {
 		lines = append(lines, fmt.Sprintf("The queries below may lack the recording of %s, whose dates up cannot read.", strings.Join(undated, ", ")))
 	}
 	if lacking := without(s.datedPatients(), patientsOf(queries)); len(lacking) > 0 {
 		lines = append(lines, fmt.Sprintf("No query below has the recording of %s. A rule must grant the patient, or a cohort that has min_cohort patients and had her from its start.",
 			strings.Join(lacking, ", ")))
 	}
-	for _, q := range queries {
-		if q.note != "" && !slices.Contains(lines, q.note) {
-			lines = append(lines, q.note)
-		}
-	}
-	queries = slices.DeleteFunc(slices.Clone(queries), func(q query) bool { return q.note != "" })
-	if s.isCutByProofs(queries) {
+	if s.isCutByProofs(windowed) {
 		lines = append(lines, proofsCaution(s.state))
 	}
-	for _, q := range queries {
+	for _, q := range windowed {
 		whole := q.window.To + queryLag
 		line := fmt.Sprintf("Until %s, a query of %s lacks the newest heartbeats, because its window has not ended.", formatUnix(whole), q.rule.Querier)
-		if q.usesUpPatients() {
-			line = fmt.Sprintf("Wait until %s with --stat patients, because its window has not ended, and a patient is in only one such result.", formatUnix(whole))
-		}
 		if whole > s.now && !slices.Contains(lines, line) {
 			lines = append(lines, line)
 		}
 	}
-	return append(lines, sharedPatientCautions(queries)...)
+	return lines
 }
 
 // isCutByProofs reports whether a recording begins before the cluster's proofs, or before the first

@@ -13,6 +13,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/roles/node/health"
 	"statnet/roles/node/nodeconfig"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
@@ -57,18 +58,18 @@ func createStudy(t *testing.T, policy, last string) options {
 var printedQuery = regexp.MustCompile(`^query --stat (.*) --config .*cluster.(\w+).node.yaml.?$`)
 
 // printed returns the cautions and the queries of a start, without the date of [pastNoon].
-func printed(t *testing.T, o options, now time.Time) (lines []string) {
+func printed(t *testing.T, o options, now time.Time, reports ...health.Patch) (lines []string) {
 	t.Helper()
 	w, _, err := open(t, o)
 	must.OK(t, err)
-	w.recordings = w.findRecordings(quiet())
+	w.recordings = w.findRecordings(reports, w.Policy, quiet())
 	must.OK(t, w.storeRecordings(w.recordings.patients()))
 	r, err := openRoster(w)
 	must.OK(t, err)
 	defer r.close()
 	r.ledger.View(func(s *fsm.State) {
 		var queries map[string][]query
-		queries, lines = w.studyQueries(s, now)
+		queries, lines = w.studyQueries(w.studyAt(s, r.operator.Created, now))
 		for _, command := range w.nextCommands(s.Cluster(), queries) {
 			if m := printedQuery.FindStringSubmatch(command); m != nil {
 				lines = append(lines, m[2]+": "+m[1])
@@ -91,20 +92,15 @@ func TestThePrintedQueriesCoverEveryRecording(t *testing.T) {
 		policy, last string
 		want         []string
 	}{
-		"research at 2 past":  {2, rules(researchRule), "", []string{"res: variance --min-cohort 12 --from 10:00 --to 11:00"}},
-		"research at 10 past": {10, rules(researchRule), "", []string{"res: variance --min-cohort 12 --from 11:00 --to 12:00"}},
-		"research at 50 past": {50, rules(researchRule), "", []string{"res: variance --min-cohort 12 --from 11:00 --to 12:00"}},
+		"research": {2, rules(researchRule), "", []string{"res: variance --cohort all"}},
 		"a doctor": {50, rules(clinicalRule), "", []string{
 			"dr: course --from 12:25 --to 12:40", "dr: variance --from 12:00 --to 12:40"}},
-		"both": {50, rules(clinicalRule, researchRule), "", []string{
-			"res: variance --min-cohort 12 --from 11:00 --to 12:00", "dr: course --from 11:45 --to 12:00", "dr: variance --from 11:00 --to 12:00"}},
-		"grains that do not divide each other": {50, rules(withGrain(clinicalRule, "90m"), withGrain(researchRule, "8h")), "", []string{
-			"res: variance --min-cohort 12 --from 00:00 --to 08:00", "dr: variance --from 06:00 --to 09:00"}},
-		"a start within the open hour": {50, rules(researchRule), startsAt + "2026-11-20T12:10:00Z", []string{
-			"Until 13:05, a query of res lacks the newest heartbeats, because its window has not ended.", "res: variance --min-cohort 12 --from 11:00 --to 13:00"}},
+		"a grain that does not divide an hour": {50, rules(withGrain(clinicalRule, "90m")), "", []string{"dr: variance --from 09:00 --to 12:00"}},
+		"a start within the open hour": {50, rules(withGrain(clinicalRule, "1h")), startsAt + "2026-11-20T12:10:00Z", []string{
+			"Until 13:05, a query of dr lacks the newest heartbeats, because its window has not ended.", "dr: variance --from 11:00 --to 13:00"}},
 		"a live patch": {50, rules(clinicalRule), "kind: synth, live: true", []string{
 			"dr: course --patient a,b,c,d,e,f,g,h,i,j,k --from 12:25 --to 12:40", "dr: variance --from 12:00"}},
-		"research with a live patch": {50, rules(researchRule), "kind: synth, live: true", []string{"res: variance --min-cohort 12 --from 11:00"}},
+		"research with a live patch": {50, rules(researchRule), "kind: synth, live: true", []string{"res: variance --cohort all"}},
 		"too long for a trend": {10, rules(clinicalRule), startsAt + "2026-11-13T11:55:00Z", []string{
 			"dr: variance --from 2026-11-13T11:00 --to 12:00"}},
 		"years apart": {10, rules(clinicalRule), startsAt + "2019-01-01T08:20:00Z", []string{
@@ -140,19 +136,19 @@ func TestALaterStartPrintsQueriesOfTheSameRecordings(t *testing.T) {
 
 func TestAFolderOfRelease09GetsItsTimesFromTheFiles(t *testing.T) {
 	testkit.At(t, pastNoon(50), func(t *testing.T) {
-		o := createStudy(t, "["+researchRule+"]", "kind: rr, file: l.txt, start: 2026-11-20T12:25:00Z") // as 0.9 dates it
+		o := createStudy(t, "["+strings.Replace(clinicalRule, ", course", "", 1)+"]", "kind: rr, file: l.txt, start: 2026-11-20T12:25:00Z") // as 0.9 dates it
 		mark := filepath.Join(o.dir, nodeconfig.ClusterDir, nodeconfig.ResearchMark)
 		current := string(testkit.Read(t, mark))
 		released := "While this file exists, statnet up also runs the gateways of ward.yaml.\n" +
 			strings.Join(regexp.MustCompile(`\w: \w{64}`).FindAllString(current, -1), "\n") + "\n"
 		testkit.Write(t, mark, released)
 		time.Sleep(5 * time.Hour)
-		must.Equal(t, printed(t, o, time.Now()), []string{"res: variance --min-cohort 12 --from 11:00 --to 13:00"})
+		must.Equal(t, printed(t, o, time.Now()), []string{"dr: variance --from 12:00 --to 13:00"})
 		must.Equal(t, string(testkit.Read(t, mark)), current)
 
 		testkit.Write(t, mark, released)
 		must.OK(t, os.Remove(filepath.Join(filepath.Dir(o.file), "l.txt")))
-		must.Equal(t, printed(t, o, time.Now()), []string{"res: variance --min-cohort 12 --from 11:00 --to 17:00"})
+		must.Equal(t, printed(t, o, time.Now()), []string{"dr: variance --from 12:00 --to 17:00"})
 	})
 }
 
@@ -190,36 +186,23 @@ func TestAQueryBeginsNoEarlierThanLateProofs(t *testing.T) {
 	}
 }
 
-func TestOnlyAnErasureLowersTheMinimum(t *testing.T) {
-	const p = "p-0001"
-	for name, tt := range map[string]struct {
-		isDischarged, hasPatch, isUndated bool
-		want                              int
-	}{
-		"erased":                      {isDischarged: true, want: 5},
-		"discharged":                  {isDischarged: true, hasPatch: true, want: 6},
-		"without a patch":             {want: 6},
-		"a missing file without date": {hasPatch: true, isUndated: true, want: 6},
-	} {
-		t.Run(name, func(t *testing.T) {
-			l := fsmtest.NewWard(fsmtest.Keyed(t, fsmtest.Options{}))
-			now := l.NowMS / 1000
-			s := study{state: l.State, recordings: catalogue{}, now: now}
-			for patient := range l.At {
-				s.recordings[patient] = recording{span: record.Span{From: now - 5*hour, To: now - 4*hour}}
-			}
-			gateway := &config.Node{Role: config.RoleGateway, ID: l.At[p]}
-			if tt.hasPatch {
-				gateway.Patches = []config.Patch{{Patient: p}}
-			}
-			if tt.isUndated {
-				s.recordings[p] = recording{}
-			}
-			if tt.isDischarged {
-				l.Discharge(p)
-			}
-			s.erased = erasedPatients(l.State, []*config.Node{gateway})
-			must.Equal(t, s.queriesOf(l.State.Cluster().Rules("dr-b"))[0].size, tt.want)
-		})
-	}
+func TestADoctorsWindowInAStudyFollowsTheReports(t *testing.T) {
+	testkit.At(t, pastNoon(50), func(t *testing.T) {
+		var reports []health.Patch
+		for _, patient := range strings.Split("abcdefghijkl", "") {
+			reports = append(reports, reportOf(patient, "ended")...)
+			reports[len(reports)-1].ImportFrom, reports[len(reports)-1].ImportTo = pastNoon(-180), pastNoon(-170)
+		}
+		o := createStudy(t, "["+clinicalRule+", "+researchRule+"]", "kind: rr, file: l.txt, start: 2019-01-01T09:00:00Z")
+		must.Equal(t, printed(t, o, time.Now(), reports...),
+			[]string{"res: variance --cohort all", "dr: course --from 09:00 --to 09:10", "dr: variance --from 09:00 --to 10:00"})
+	})
+}
+
+func TestAnImportThatHasKeptAnOldDateGetsAWindow(t *testing.T) {
+	testkit.At(t, pastNoon(50), func(t *testing.T) {
+		o := createStudy(t, "["+researchRule+"]", "kind: rr, file: l.txt, start: 2026-06-01T09:00:00Z")
+		must.Equal(t, printed(t, o, time.Now(), reportOf("l", "failed: no such file")...), []string{"res: variance --cohort all"})
+		must.Equal(t, printed(t, o, time.Now(), reportOf("l", "ended")...)[1:], []string{"res: variance --cohort all --from 2026-06-01T09:00 --to 2026-06-01T10:00"})
+	})
 }

@@ -22,11 +22,14 @@ func TestAReleasedFoundedStudyOpens(t *testing.T) {
 		"c": {"v3", "s3", "gw-c"},
 	} {
 		dir := filepath.Join(root, hospital)
-		testkit.Edit(t, filepath.Join(dir, "study/cluster/gw-"+hospital, "node.yaml"), func(text []byte) []byte {
-			return recording.ReplaceAllFunc(text, func(former []byte) []byte {
-				return strconv.AppendQuote(nil, filepath.Join(dir, "recordings", filepath.Base(string(former))))
+		settings := filepath.Join(dir, "study/cluster/gw-"+hospital, "node.yaml")
+		for _, file := range []string{settings, filepath.Join(dir, "study/cluster/ward.yaml")} {
+			testkit.Edit(t, file, func(text []byte) []byte {
+				return recording.ReplaceAllFunc(text, func(former []byte) []byte {
+					return strconv.AppendQuote(nil, filepath.Join(dir, "recordings", filepath.Base(string(former))))
+				})
 			})
-		})
+		}
 		testkit.At(t, time.Date(2027, 1, 5, 15, 0, 0, 0, time.UTC), func(t *testing.T) {
 			w, _, err := open(t, options{dir: filepath.Join(dir, "study")})
 			must.OK(t, err)
@@ -35,6 +38,13 @@ func TestAReleasedFoundedStudyOpens(t *testing.T) {
 				ids = append(ids, n.id)
 			}
 			must.Equal(t, ids, want)
+
+			before := string(testkit.Read(t, settings))
+			own := testkit.Write(t, filepath.Join(dir, "own.yaml"), string(testkit.Read(t, filepath.Join(w.dir, originalFile))))
+			must.Equal(t, restart(t, options{dir: w.dir, file: own}), "")
+			must.Equal(t, string(testkit.Read(t, settings)), before)
+			must.Contains(t, before, "start: 2027-01-05T")
+			must.Equal(t, exists(filepath.Join(w.dir, appliedFile)), true)
 		})
 	}
 }

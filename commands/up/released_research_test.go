@@ -1,14 +1,12 @@
 package up
 
 import (
-	"bytes"
 	"path/filepath"
 	"regexp"
 	"strconv"
 	"testing"
 	"time"
 
-	"statnet/internal/cli"
 	"statnet/test/must"
 	"statnet/test/released"
 	"statnet/test/testkit"
@@ -40,16 +38,5 @@ func TestAReleasedResearchClusterKeepsItsGatewayAndDates(t *testing.T) {
 		for _, p := range w.Gateways[0].Patches {
 			must.Equal(t, p.Source.Start.Format(time.RFC3339), "2027-01-03T02:50:00Z")
 		}
-	})
-}
-
-func TestAReleasedChecksumRevealsAChangedRecording(t *testing.T) {
-	withReleasedStudy(t, func(t *testing.T, dir string, o options) {
-		testkit.Edit(t, filepath.Join(dir, "rr.txt"), func(text []byte) []byte {
-			return bytes.Replace(text, []byte("45000"), []byte("800"), 1)
-		})
-		_, _, err := open(t, o)
-		must.Equal(t, cli.CodeOf(err), cli.Usage)
-		must.Contains(t, err.Error(), "rr.txt has changed")
 	})
 }

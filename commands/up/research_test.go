@@ -71,9 +71,6 @@ func TestAnEditedFileIsNeverIgnoredSilently(t *testing.T) {
 			_, _, err = open(t, o)
 			var said strings.Builder
 			must.Equal(t, cli.Report(&said, err), cli.Usage)
-			for _, alternative := range []string{"--proofs=false", "a new gateway"} {
-				must.ContainsIf(t, said.String(), alternative, patch == undatedList && len(wants) > 1)
-			}
 			for _, want := range wants {
 				must.Contains(t, said.String(), want)
 			}
@@ -122,20 +119,6 @@ func TestRootRunsANewResearchClusterInTheForeground(t *testing.T) {
 	}
 }
 
-func TestAReplacedRecordingIsNotJoinedToTheFormerOne(t *testing.T) {
-	o := options{dir: t.TempDir(), file: studyFile(t, undatedList)}
-	_, _, err := open(t, o)
-	must.OK(t, err)
-	list := testkit.Write(t, filepath.Join(filepath.Dir(o.file), "rr.txt"), "RR (ms)\n"+strings.Repeat("980\n1000\n1020\n", 200))
-	_, _, err = open(t, options{dir: o.dir})
-	must.Equal(t, cli.CodeOf(err), cli.Usage)
-	must.Contains(t, err.Error(), "rr.txt has changed")
-
-	must.OK(t, os.Remove(list))
-	_, _, err = open(t, o)
-	must.OK(t, err)
-}
-
 func TestUpIsNotAdvisedForAnEnrolledGateway(t *testing.T) {
 	w, _, err := open(t, options{dir: t.TempDir(), file: studyFile(t, undatedList)})
 	must.OK(t, err)
@@ -145,7 +128,7 @@ func TestUpIsNotAdvisedForAnEnrolledGateway(t *testing.T) {
 	}
 }
 
-func TestUpRunsALateGatewayAndGuardsItsRecording(t *testing.T) {
+func TestUpRunsALateGatewayAndReadsItsRecording(t *testing.T) {
 	w, _, err := open(t, options{dir: t.TempDir(), file: studyFile(t, undatedList)})
 	must.OK(t, err)
 	must.OK(t, os.MkdirAll(w.folder("gw-2"), 0o700))
@@ -166,12 +149,6 @@ func TestUpRunsALateGatewayAndGuardsItsRecording(t *testing.T) {
 	must.Equal(t, enrol(undatedList), true) // the gateway says that it lacks a start
 	must.Equal(t, enrol("source: {kind: rr, file: late.txt, start: 2026-11-20T08:00:00Z}"), true)
 
-	for _, imported := range [][]string{nil, {"late"}} {
-		list := testkit.Write(t, filepath.Join(w.folder("gw-2"), "late.txt"), intervals(4))
-		w.recordings = w.findRecordings(quiet())
-		must.Equal(t, formatUnix(w.recordings["late"].span.To), "2026-11-20T08:04:01Z")
-		must.OK(t, w.storeRecordings(imported))
-		testkit.Write(t, list, intervals(8))
-		must.Equal(t, w.compareRecordings() != nil, imported != nil)
-	}
+	testkit.Write(t, filepath.Join(w.folder("gw-2"), "late.txt"), intervals(4))
+	must.Equal(t, formatUnix(w.findRecordings(nil, nil, quiet())["late"].span.To), "2026-11-20T08:04:01Z")
 }

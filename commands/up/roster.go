@@ -57,6 +57,12 @@ func (r *roster) follow(ctx context.Context) error {
 	return nil
 }
 
+// cluster returns the roster and the policy as the copy has them.
+func (r *roster) cluster() (c *config.Cluster) {
+	r.ledger.View(func(s *fsm.State) { c = s.Cluster() })
+	return c
+}
+
 // split returns the nodes that the roster lists, and the others.
 func (r *roster) split(nodes []localNode) (listed, left []localNode) {
 	r.ledger.View(func(s *fsm.State) {

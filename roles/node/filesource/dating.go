@@ -125,7 +125,7 @@ func (c NewCluster) checkPeriod(patient string, p Period) error {
 		return fmt.Errorf("it runs from %s, and only the last 7 days can be proven; write start: %s, or keep its dates with %s", p, advised, c.proofsOff())
 	case p.Start.Before(oldest):
 		c.Warn(fmt.Sprintf("%s: only the last 7 days can be proven, so results may lack the recording before %s. "+
-			"To have all of it, choose a new --dir with %s", patient, FormatTime(oldest), c.proofsOff()))
+			"To have all of it, create the cluster with %s", patient, FormatTime(oldest), c.proofsOff()))
 	}
 	return nil
 }
@@ -139,7 +139,7 @@ func (c NewCluster) warnIfFarApart(all []*recording) {
 	last := slices.MaxFunc(all, func(a, b *recording) int { return a.End().Compare(b.End()) })
 	if last.End().Sub(first.Start) > MaxWindow {
 		c.Warn(fmt.Sprintf("the recording of %s begins at %s and that of %s ends at %s, but a window has at most %d days, so no result can have all recordings. "+
-			"To have them in one, give them closer dates with the key start, and choose a new --dir",
+			"To have them in one, give them closer dates with the key start before the cluster is created",
 			first.patch.Patient, FormatTime(first.Start), last.patch.Patient, FormatTime(last.End()), MaxWindow/(24*time.Hour)))
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/roles/node/clock"
+	"statnet/roles/node/filesource"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/node/provision"
 	"statnet/wire"
@@ -54,9 +55,13 @@ func (f *Founder) Enrol(ctx context.Context, t *pki.Token) error {
 // warnOfNoEdit tells an administrator who repeats the command after yes where the settings now are.
 func (f *Founder) warnOfNoEdit() {
 	line := "this machine has already enrolled, so enroll applies no edit of " + f.Plan.File
-	for _, n := range f.Machine.Nodes {
-		if n.Role == config.RoleGateway {
-			line += "; edit the patches of " + n.ID + " in " + filepath.Join(f.NodeDir(n), provision.NodeFile) + ", where a recording needs a start"
+	for _, g := range f.Plan.Ward.Gateways {
+		switch {
+		case !f.Machine.has(g.ID):
+		case f.Machine.HasWardFolder() && filesource.IsStudy(f.Plan.Ward.Policy, g.Patches):
+			line += "; " + nodeconfig.UpCommand(f.Dir) + " -f " + f.Plan.File + " applies the patches of " + g.ID
+		default:
+			line += "; edit the patches of " + g.ID + " in " + filepath.Join(f.NodeDir(config.Member{ID: g.ID}), provision.NodeFile) + ", where a recording needs a start"
 		}
 	}
 	f.warn(line)

@@ -1,0 +1,198 @@
+package up
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/disk"
+	"statnet/roles/gateway"
+	"statnet/roles/node/filesource"
+	"statnet/roles/node/nodeconfig"
+)
+
+// A study takes late and replaced recordings from the hospital's YAML file. That file may be older than node.yaml, which an
+// operator, an erasure and a restore change too. So a patch is applied only if the file has changed it and node.yaml has not.
+
+// appliedFile is the file of [applied] in a ward's folder.
+const appliedFile = "patches.applied.json"
+
+// applied says what the YAML file and node.yaml had when they last agreed. Its JSON keys must not change.
+type applied struct {
+	Edited  time.Time         `json:"edited"`  // when the newest file that has changed a patch was written
+	Sources map[string]agreed `json:"sources"` // by patient
+}
+
+// agreed is a source in the form of [textOf].
+type agreed struct {
+	Asked   string `json:"asked"`   // in the YAML file
+	Written string `json:"written"` // in node.yaml, with an absolute path and any start that up has chosen
+}
+
+func textOf(s config.Source) string {
+	return config.FormatPatches([]config.Patch{{ID: "patch", Patient: "patient", Source: s}})
+}
+
+// readApplied begins with the sources with which the cluster was created.
+func (w *ward) readApplied() (applied, error) {
+	a := applied{Sources: map[string]agreed{}}
+	original, err := config.ReadWard(filepath.Join(w.dir, originalFile))
+	if err != nil {
+		return a, err
+	}
+	written := patchesOf(w.Ward)
+	for _, p := range patchesOf(original) {
+		if i := indexOf(written, p.Patient); i >= 0 {
+			a.Sources[p.Patient] = agreed{textOf(p.Source), textOf(written[i].Source)}
+		}
+	}
+	text, err := os.ReadFile(filepath.Join(w.dir, appliedFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return a, nil
+	}
+	return a, cmp.Or(err, json.Unmarshal(text, &a))
+}
+
+func patchesOf(w *config.Ward) (all []config.Patch) {
+	for _, g := range w.Gateways {
+		all = append(all, g.Patches...)
+	}
+	return all
+}
+
+func indexOf(patches []config.Patch, patient string) int {
+	return slices.IndexFunc(patches, func(p config.Patch) bool { return p.Patient == patient })
+}
+
+// studyGateways returns the gateways in the folder that date and replace their recordings under a policy.
+func (w *ward) studyGateways(policy []config.Rule) []*config.Node {
+	return slices.DeleteFunc(nodeconfig.NodesIn(w.folder(""), config.RoleGateway), func(n *config.Node) bool {
+		return !w.isResearch || !filesource.IsStudy(policy, n.Patches)
+	})
+}
+
+// applyEdits gives a study's gateways the patches of the named file, or else of the one that was named last. It only warns
+// of a fault, because a hospital that does not start halts the study.
+func (w *ward) applyEdits(named string, now *config.Cluster, c *console) {
+	file, gateways := cmp.Or(named, nodeconfig.RememberedFile(w.dir)), w.studyGateways(now.Policy)
+	if file == "" || len(gateways) == 0 || disk.SameFile(file, filepath.Join(w.dir, originalFile)) {
+		return
+	}
+	if named == "" {
+		_ = w.compareFile(file, true, c) // it refuses nothing in a study
+	}
+	if err := w.applyFile(file, gateways, now, c); err != nil {
+		c.warn("the gateways keep their patches, because those of %s cannot be applied:\n  %s\n  Correct that, and repeat %s -f %[1]s",
+			cli.QuotePath(file), strings.ReplaceAll(err.Error(), "\n", "\n  "), nodeconfig.UpCommand(w.dir))
+	}
+}
+
+func (w *ward) applyFile(file string, gateways []*config.Node, now *config.Cluster, c *console) error {
+	described, err := config.ReadWard(file)
+	info, errStat := os.Stat(file)
+	base, errBase := w.readApplied()
+	if err := cmp.Or(err, errStat, errBase); err != nil {
+		return err
+	}
+	if described.Name != w.Name {
+		return errors.New("it describes " + described.Name + ", and not " + w.Name)
+	}
+	described.Gateways = slices.DeleteFunc(described.Gateways, func(g config.WardGateway) bool {
+		return !slices.ContainsFunc(gateways, func(n *config.Node) bool { return n.ID == g.ID })
+	})
+	files := filesource.NewCluster{Ward: described, File: file}
+	if err := cmp.Or(nodeconfig.RememberFile(w.dir, file), files.CheckCopies()); err != nil {
+		return err
+	}
+	for _, g := range described.Gateways {
+		n := gateways[slices.IndexFunc(gateways, func(n *config.Node) bool { return n.ID == g.ID })]
+		if gateway.AwaitsAssignments(n) {
+			c.warn("%s takes its patches from its backup first, so it takes those of %s only at the next start", n.ID, file)
+			continue
+		}
+		m := merge{base: &base, files: files, edited: info.ModTime(), listed: now.PatientsAt(g.ID)}
+		if _, err := nodeconfig.EditPatches(n.File, "", func(present []config.Patch) ([]config.Patch, error) { return m.of(g.Patches, present), nil }); err != nil {
+			return err
+		}
+		m.report(n, c)
+		text, err := json.Marshal(base)
+		if err := cmp.Or(err, disk.WriteFile(filepath.Join(w.dir, appliedFile), text)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// merge applies a YAML file to one gateway.
+type merge struct {
+	base   *applied
+	files  filesource.NewCluster
+	edited time.Time // when the file was written
+	listed []string  // the gateway's patients on the ledger
+
+	changed, kept, unlisted []string // patients
+}
+
+// of returns the present patches with the edits of the asked ones, and updates the base. It removes no patch.
+func (m *merge) of(asked, present []config.Patch) []config.Patch {
+	present = slices.Clone(present)
+	for _, p := range asked {
+		was, text, i := m.base.Sources[p.Patient], textOf(p.Source), indexOf(present, p.Patient)
+		p.Source.File = m.files.Locate(p.Source)
+		var written string
+		if i >= 0 {
+			written = textOf(present[i].Source)
+			if p.Source.Start.IsZero() && !strings.Contains(was.Asked, " start: ") { // a start that the file never had is not its to remove
+				p.Source.Start = present[i].Source.Start
+			}
+		}
+		isUnchanged := text == was.Asked && written == was.Written && i >= 0 && p.Source.File == present[i].Source.File
+		switch {
+		case isUnchanged:
+			continue
+		case written == textOf(p.Source): // both have the same edit
+		case text == was.Asked, written != was.Written, m.edited.Before(m.base.Edited), isLive(p):
+			m.kept = append(m.kept, p.Patient)
+			continue
+		case !slices.Contains(m.listed, p.Patient):
+			m.unlisted = append(m.unlisted, p.Patient)
+			continue
+		case i >= 0:
+			present[i].Source, m.changed, m.base.Edited = p.Source, append(m.changed, p.Patient), m.edited
+		default:
+			if slices.ContainsFunc(present, func(other config.Patch) bool { return other.ID == p.ID }) {
+				p.ID = config.UnusedPatchID(present)
+			}
+			present, m.changed, m.base.Edited = append(present, p), append(m.changed, p.Patient), m.edited
+		}
+		m.base.Sources[p.Patient] = agreed{text, textOf(p.Source)}
+	}
+	for _, p := range present {
+		if indexOf(asked, p.Patient) < 0 {
+			m.kept = append(m.kept, p.Patient)
+		}
+	}
+	return present
+}
+
+func (m *merge) report(n *config.Node, c *console) {
+	if len(m.changed) > 0 {
+		c.print("%s: the patches of %s are taken from %s.", n.ID, strings.Join(m.changed, ", "), m.files.File)
+	}
+	if len(m.kept) > 0 {
+		c.warn("%s: %s lacks the patches of %s, or has others than %s, which may be newer and is kept. To change one, edit it there too; to delete a recording, use statnet patient erase",
+			n.ID, m.files.File, strings.Join(m.kept, ", "), n.File)
+	}
+	if len(m.unlisted) > 0 {
+		c.warn("%s does not list %s, so their patches in %s are not applied. Correct the pseudonym, or have the officers approve statnet patient admit PATIENT --gateway %[1]s, and then start again",
+			n.ID, strings.Join(m.unlisted, ", "), m.files.File)
+	}
+}
