@@ -109,7 +109,7 @@ func TestAWardMovesAgainAndBack(t *testing.T) {
 		must.Equal(t, moved, tt.moved)
 		must.Equal(t, w.host(), tt.now)
 		must.Contains(t, said.String(), tt.says)
-		must.Equal(t, sameWard(o.file, filepath.Join(o.dir, originalFile)), true)
+		must.Equal(t, sameWard(o.file, filepath.Join(o.dir, originalFile), false), true)
 	}
 	must.Equal(t, testkit.Read(t, w.file("op-1")), original)
 }
