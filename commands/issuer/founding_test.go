@@ -102,7 +102,7 @@ func TestTheIssuerServesAFounderThatReturnsLate(t *testing.T) {
 
 	again, _, err := statnet(t, "", "enroll", token, "-f", file, "--dir", dir)
 	must.OK(t, err)
-	must.Equal(t, again, late[strings.Index(late, "res has joined"):]) // the passphrase is shown once
+	must.Equal(t, again, late[strings.Index(late, "A pooled result uses up"):]) // the passphrase is shown once
 }
 
 func TestAFileDoesNotSpendAnOrdinaryToken(t *testing.T) {

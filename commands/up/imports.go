@@ -3,6 +3,7 @@ package up
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -92,4 +93,15 @@ func caughtUpText(reports []health.Patch) string {
 		return "The gateways have caught up."
 	}
 	return "The gateways have caught up, except with the files of " + strings.Join(lacking, ", ") + "."
+}
+
+// printLateQueries prints the queries that have changed since the ready text, because a gateway has dated a file.
+func (w *ward) printLateQueries(r *roster, reports []health.Patch, ready string, c *console) {
+	before := maps.Clone(w.recordings)
+	for patient := range before {
+		w.recordings[patient] = before.withReports(reports, patient)
+	}
+	if lines := without(strings.Split(readyText(w, r, ""), "\n"), strings.Split(ready, "\n")); len(lines) > 0 && !maps.Equal(before, w.recordings) {
+		c.print("With the files that have been imported since:\n%s", strings.Join(lines, "\n"))
+	}
 }

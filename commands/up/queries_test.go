@@ -203,6 +203,9 @@ func TestAnImportThatHasKeptAnOldDateGetsAWindow(t *testing.T) {
 	testkit.At(t, pastNoon(50), func(t *testing.T) {
 		o := createStudy(t, "["+researchRule+"]", "kind: rr, file: l.txt, start: 2026-06-01T09:00:00Z")
 		must.Equal(t, printed(t, o, time.Now(), reportOf("l", "failed: no such file")...), []string{"res: variance --cohort all"})
-		must.Equal(t, printed(t, o, time.Now(), reportOf("l", "ended")...)[1:], []string{"res: variance --cohort all --from 2026-06-01T09:00 --to 2026-06-01T10:00"})
+		old := reportOf("l", "ended")
+		old[0].ImportFrom = time.Date(2026, 6, 1, 9, 0, 0, 0, time.UTC)
+		old[0].ImportTo = old[0].ImportFrom.Add(13 * time.Minute)
+		must.Equal(t, printed(t, o, time.Now(), old...)[1:], []string{"res: variance --cohort all --from 2026-06-01T09:00 --to 2026-06-01T10:00"})
 	})
 }
