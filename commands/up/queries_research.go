@@ -28,8 +28,10 @@ func cohortQueries(c *config.Cluster, rules []config.Rule) (queries []query) {
 
 func (q query) countsPatients() bool { return q.spec.Statistic == stat.Patients }
 
-// isResearch reports whether the query is about a cohort under a research rule. Its default window has whole recordings.
-func (q query) isResearch() bool { return q.rule.Purpose == "research" && q.cohort != "" }
+// isResearch reports whether the query is one sum of a cohort under a research rule. Its default window has whole recordings.
+func (q query) isResearch() bool {
+	return q.rule.Purpose == "research" && q.cohort != "" && q.spec.Statistic != stat.Profile
+}
 
 // predatesDefault reports whether a member's recording lies before the default window, as one may that has kept its dates.
 func (s study) predatesDefault(cohort string) bool {
