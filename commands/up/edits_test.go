@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"statnet/config"
+	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -158,4 +159,14 @@ func TestAFoundedStudyKeepsTrueDatesOnItsMachine(t *testing.T) {
 	for _, shared := range []string{"cluster.yaml", "genesis.cbor"} {
 		must.Lacks(t, string(testkit.Read(t, w.folder(shared))), "2019-03")
 	}
+}
+
+func TestARestoredGatewayFirstTakesThePatchesOfItsBackup(t *testing.T) {
+	s := newEditedStudy(t)
+	n, err := config.ReadNode(s.settings)
+	must.OK(t, err)
+	testkit.Write(t, filepath.Join(n.Dir, backup.DepositKeyFile), "key")
+	must.OK(t, markRestoredGateways(filepath.Dir(n.Dir)))
+	s.edit(s.o.file, "b.txt", "new.txt")
+	s.expect(asAtFirst, "takes its patches from its backup first")
 }

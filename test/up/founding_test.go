@@ -210,7 +210,7 @@ func TestThreeHospitalsFoundAStudy(t *testing.T) {
 	for _, p := range []*party{a, b, c} {
 		p.shows("ready:")
 	}
-	researcher.shows("statnet query --stat variance --cohort af --config res/node.yaml")
+	researcher.shows("statnet query --stat variance --min-cohort 12 --from … --to … --config res/node.yaml")
 	checkSums := func() {
 		got := researcher.result(queryPattern.FindString(researcher.screen.String()))
 		got.Of(t, 3, 12)
