@@ -33,7 +33,7 @@ func TestFlagErrors(t *testing.T) {
 		{"negative window", func(f *flags) { f.window = "-1h" }},
 		{"window without unit", func(f *flags) { f.window = "30" }},
 		{"window and from", func(f *flags) { f.from = "2h" }},
-		{"no window", func(f *flags) { f.window = "" }},
+		{"no window", func(f *flags) { f.window, f.purpose = "", "clinical" }},
 		{"to without from", func(f *flags) { f.window, f.to = "", "2h" }},
 		{"window that is a time", func(f *flags) { f.window = "8:00" }},
 		{"from the future", func(f *flags) { f.window, f.from = "", "24 Dec 2026" }},

@@ -39,7 +39,7 @@ func querierOf(t *testing.T, w *queriertest.Cluster) *Querier {
 	hctx, err := he.New(he.Std4096())
 	must.OK(t, err)
 	f := w.Follower(t)
-	return &Querier{ID: "dr-a", Dir: t.TempDir(), Cluster: w.L.Cluster, Origin: w.L.State.Origin(), Policy: f.Policy(1),
+	return &Querier{ID: "dr-a", Dir: t.TempDir(), Cluster: w.L.Cluster, Created: time.UnixMilli(fsmtest.StartMS), Origin: w.L.State.Origin(), Policy: f.Policy(1),
 		Signer: fsmtest.Signer("querier/dr-a"), Ledger: f, Verifiers: w, ServerUp: w.ServerUp, HE: hctx, Now: w.Now, Log: slog.New(slog.DiscardHandler)}
 }
 

@@ -13,7 +13,7 @@ import (
 // checkDeliberate refuses an audited query of the statistic patients whose cohort or window the querier would
 // have to guess or shorten, because its result cannot be corrected. rule is that of [Querier.setSubject].
 func (q *Querier) checkDeliberate(rec *record.Query, ask Request, rule config.Rule) error {
-	isAudited := rec.Purpose == "research" // the ledger allows any other only as individual-level data
+	isAudited := rec.Purpose == purposeResearch // the ledger allows any other only as individual-level data
 	if !fsm.CountsPatients(rec) || !isAudited || !ask.allowedBy(rule) {
 		return nil
 	}
@@ -44,10 +44,7 @@ func (q *Querier) checkDeliberate(rec *record.Query, ask Request, rule config.Ru
 func (q *Querier) roundBothWays(t time.Time, grain config.Duration) (down, up time.Time) {
 	var stored int64
 	q.Ledger.View(func(s *fsm.State) { stored = int64(s.Grain(uint64(t.Unix()))) })
-	step := stored
-	for step%max(int64(grain.Std()/time.Second), 1) != 0 {
-		step += stored
-	}
+	step := commonStep(stored, grain)
 	if down = time.Unix(t.Unix()/step*step, 0).UTC(); down.Equal(t) {
 		return down, down
 	}

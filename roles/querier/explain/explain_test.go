@@ -29,7 +29,7 @@ func examples() []failure.Kind {
 	}
 	late := []report.MissingPart{{Patient: "p-1", Gateway: "gw-1", Reason: string(fsm.NotCommitted)}}
 	all := []failure.Kind{
-		failure.WindowBefore1970{}, failure.WindowInFuture{}, failure.WindowWithoutEpoch{}, failure.WindowTooLong{}, failure.WindowWithoutHour{},
+		failure.WindowRequired{}, failure.WindowBefore1970{}, failure.WindowInFuture{}, failure.WindowWithoutEpoch{}, failure.WindowTooLong{}, failure.WindowWithoutHour{},
 		failure.WindowWithoutGrain{}, failure.HoursNotAllowed{}, failure.ProfileTooLong{}, failure.InvalidSeries{}, failure.TrendTooLong{}, failure.TrendTooOld{},
 		failure.UnknownPatient{}, failure.UnknownCohort{}, failure.CohortRequired{}, failure.MinCohortTooLarge{}, failure.TooManyStays{},
 		failure.NoStoredQuery{}, failure.UnknownPrefix{}, failure.AmbiguousPrefix{},

@@ -8,6 +8,9 @@ import (
 
 // These kinds say that a request cannot become a query. Nothing was sent.
 
+// WindowRequired is a request without a window that is not about a study.
+type WindowRequired struct{ invalid }
+
 // WindowBefore1970 is a window that begins before the first epoch.
 type WindowBefore1970 struct {
 	invalid

@@ -35,6 +35,10 @@ func store(q *querier.Querier, request querier.Request, result *querier.Result, 
 	var s Stored
 	var err error
 	id, class := q.LastSent(), failure.ClassOf(cause)
+	if !request.HasWindow() {
+		sent, _ := q.LoadQuery(id) // nothing is stored for a query that was not sent
+		request.From, request.To = sent.From, sent.To
+	}
 	switch {
 	case result != nil:
 		id = result.Query.ID

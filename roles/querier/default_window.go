@@ -1,0 +1,100 @@
+package querier
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/roles/querier/failure"
+	"statnet/stat"
+)
+
+const purposeResearch = "research"
+
+// HasWindow reports whether the request has a window. One without is about a study's whole recordings.
+func (a Request) HasWindow() bool { return !a.From.IsZero() || !a.To.IsZero() }
+
+// MayOmitWindow reports whether the request can do without a window, if a rule for research allows it.
+func (a Request) MayOmitWindow() bool {
+	isOneSum := !slices.Contains([]stat.Statistic{stat.Course, stat.Profile, series}, a.Spec.Statistic)
+	return isOneSum && len(a.Patients) == 0 && (a.Purpose == "" || a.Purpose == purposeResearch)
+}
+
+// completeWindow is [Querier.withDefaultWindow] on the newest ledger, which may have another querier's result.
+func (q *Querier) completeWindow(ctx context.Context, ask Request) (Request, error) {
+	if ask.HasWindow() {
+		return ask, nil
+	}
+	q.catchUp(ctx)
+	return q.withDefaultWindow(ask)
+}
+
+// withDefaultWindow gives a request for research that has no window the one that has a study's whole recordings.
+func (q *Querier) withDefaultWindow(ask Request) (Request, error) {
+	if ask.HasWindow() {
+		return ask, nil
+	}
+	q.refreshPolicy()
+	rec := &record.Query{Statistic: string(ask.Spec.Statistic)}
+	rule, err := q.setSubject(rec, ask)
+	switch {
+	case err != nil:
+		return ask, err
+	case !ask.MayOmitWindow() || rec.Purpose != purposeResearch:
+		return ask, failure.New(failure.WindowRequired{})
+	}
+	var w record.Span
+	q.Ledger.View(func(s *fsm.State) {
+		w = studyWindow(q.Created, q.Now(), s.ProofsFrom(), rule.Grain)
+		if earlier := resultToFollow(s, rec, w); earlier != nil {
+			w = earlier.Record.Window()
+		}
+	})
+	ask.From, ask.To, ask.isDefault = unixTime(w.From), unixTime(w.To), true
+	return ask, nil
+}
+
+// studyWindow returns the window in which the gateways of a cluster date a study's files, as far as it has passed.
+// It has at least one step, even if that is still to come.
+func studyWindow(created, now time.Time, proofsFrom uint64, grain config.Duration) record.Span {
+	step := uint64(commonStep(hour, grain)) // only whole hours remain valid after 90 days
+	from := uint64(created.Add(-fsm.MaxSampleAge-grain.Std()).Unix()) / step * step
+	from = max(from, (proofsFrom+step-1)/step*step)
+	to := min(uint64(now.Add(-EpochDelay).Unix()), from+stat.MaxEpochs*record.WindowGrain) / step * step
+	return record.Span{From: from, To: max(to, from+step)}
+}
+
+// commonStep returns the least multiple of a number of seconds that is also one of a rule's grain.
+func commonStep(seconds int64, grain config.Duration) int64 {
+	step := seconds
+	for step%max(int64(grain.Std()/time.Second), 1) != 0 {
+		step += seconds
+	}
+	return step
+}
+
+// resultToFollow returns the newest result whose window a query takes instead of the study's, or nil. That result
+// has members of the cohort, and one of these applies:
+//
+//   - It has all of them. The query then has the same figures at any later time, and a repeat counts for max_repeats.
+//   - It begins before the study's window, so the recordings have kept earlier dates.
+//   - Both have the statistic patients and no proofs. The verifiers then demand the same window.
+func resultToFollow(s *fsm.State, rec *record.Query, study record.Span) *fsm.Query {
+	members := s.PatientsOf(&record.Query{Cohort: rec.Cohort, From: record.Always - 1, To: record.Always})
+	for _, earlier := range slices.Backward(s.ReleasedQueries(0)) {
+		shared, r := len(sharedPatients(earlier, members)), earlier.Record
+		isComparable := shared > 0 && r.From >= s.ProofsFrom() && fsm.CountsPatients(r) == fsm.CountsPatients(rec) && r.Statistic != string(series)
+		if isComparable && (shared == len(members) || r.From < study.From || fsm.CountsPatients(r) && !earlier.Proven()) {
+			return earlier
+		}
+	}
+	return nil
+}
+
+// sharedPatients returns those of some patients whom a result has.
+func sharedPatients(result *fsm.Query, patients []record.Pseudonym) []record.Pseudonym {
+	return slices.DeleteFunc(result.IncludedPatients(), func(p record.Pseudonym) bool { return !slices.Contains(patients, p) })
+}

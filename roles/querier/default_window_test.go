@@ -1,0 +1,91 @@
+package querier
+
+import (
+	"testing"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/stat"
+	"statnet/test/fsmtest"
+	"statnet/test/must"
+)
+
+func TestTheWindowOfAStudy(t *testing.T) {
+	at := func(text string) time.Time {
+		parsed, err := time.Parse("2006-01-02 15:04", text)
+		must.OK(t, err)
+		return parsed
+	}
+	created := at("2026-11-18 11:20")
+	for name, tt := range map[string]struct {
+		now, proofs string
+		grain       time.Duration
+		from, to    string
+	}{
+		"an hour":                {"2026-11-18 12:03", "1970-01-01 00:00", time.Hour, "2026-11-11 10:00", "2026-11-18 12:00"},
+		"an hour that is open":   {"2026-11-18 12:02", "1970-01-01 00:00", time.Hour, "2026-11-11 10:00", "2026-11-18 11:00"},
+		"days":                   {"2026-11-20 12:00", "1970-01-01 00:00", 24 * time.Hour, "2026-11-10 00:00", "2026-11-20 00:00"},
+		"a grain off the hour":   {"2026-11-18 14:00", "1970-01-01 00:00", 90 * time.Minute, "2026-11-11 09:00", "2026-11-18 12:00"},
+		"later proofs":           {"2026-11-20 12:30", "2026-11-19 08:05", time.Hour, "2026-11-19 09:00", "2026-11-20 12:00"},
+		"after the longest time": {"2029-01-01 00:00", "1970-01-01 00:00", time.Hour, "2026-11-11 10:00", "2028-02-09 12:00"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := studyWindow(created, at(tt.now), uint64(at(tt.proofs).Unix()), config.Duration(tt.grain))
+			must.Equal(t, got, record.Span{From: uint64(at(tt.from).Unix()), To: uint64(at(tt.to).Unix())})
+		})
+	}
+}
+
+func bare(s stat.Statistic, cohort string) Request {
+	return Request{Spec: stat.Spec{Statistic: s, Signal: stat.RR}, Cohort: cohort, Timeout: time.Minute}
+}
+
+func (r *research) pass(d time.Duration) {
+	r.Change(func(l *fsmtest.Ledger) { l.Cut(uint64(d.Milliseconds())) })
+}
+
+func TestAStudyNeedsNoWindowAndRepeatsItsFirst(t *testing.T) {
+	for _, s := range []stat.Statistic{stat.Patients, stat.Mean} {
+		withAndWithoutProofs(t, func(t *testing.T, r *research) {
+			want := studyWindow(r.q.Created, r.Now(), 0, config.DefaultResearchGrain)
+			f, err := r.dryRun(t, bare(s, "study"))
+			must.OK(t, err)
+			must.Equal(t, f.Draft().Record.Window(), want)
+			must.Equal(t, r.mustRun(t, bare(s, "study")).Query.Record.Window(), want)
+			r.pass(3 * time.Hour)
+			must.Equal(t, r.mustRun(t, bare(s, "study")).Query.Record.Window(), want)
+		})
+	}
+}
+
+func TestALargerCohortTakesAnEarlierWindowOnlyIfItMust(t *testing.T) {
+	for name, tt := range map[string]struct {
+		statistic               stat.Statistic
+		proofs, isOld, isReused bool
+	}{
+		"patients without proofs": {stat.Patients, false, false, true},
+		"patients with proofs":    {stat.Patients, true, false, false},
+		"pooled":                  {stat.Mean, false, false, false},
+		"pooled, of early dates":  {stat.Mean, false, true, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newResearch(t, fsmtest.Options{Proofs: tt.proofs}, researchRule)
+			first := r.mustRun(t, r.request(tt.statistic, "most", 1))
+			if tt.isOld {
+				r.q.Created = r.Now().Add(8 * 24 * time.Hour)
+			}
+			ask, err := r.q.withDefaultWindow(bare(tt.statistic, "study"))
+			must.OK(t, err)
+			must.Equal(t, ask.From.Unix() == first.Window.From, tt.isReused)
+		})
+	}
+}
+
+func TestADoctorNeedsAWindow(t *testing.T) {
+	w, q := newFakeCluster(t)
+	_, err := q.Run(t.Context(), bare(stat.Mean, ""))
+	checkError(t, err, cli.Usage, "--window: required")
+	must.Equal(t, len(w.Taken), 0)
+}
