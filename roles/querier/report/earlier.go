@@ -13,15 +13,20 @@ type EarlierResult struct {
 	Querier string // its id
 	Own     bool   // the reader is that querier
 	At      time.Time
+
+	IsUnopened bool // it was tallied, and so counts as a result, but was not decrypted
 }
 
 // String names the result by its querier and time.
 func (r EarlierResult) String() string {
-	whose := r.Querier + "'s result"
+	whose := r.Querier + "'s"
 	if r.Own {
-		whose = "your result"
+		whose = "your"
 	}
-	return whose + " of " + FormatDayTime(r.At)
+	if r.IsUnopened {
+		return whose + " query of " + FormatDayTime(r.At) + " (tallied without a result)"
+	}
+	return whose + " result of " + FormatDayTime(r.At)
 }
 
 // FormatDayTime returns a local time with its weekday: "Wed 18 Nov, 11:10".
