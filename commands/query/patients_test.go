@@ -2,6 +2,7 @@ package query
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -35,4 +36,10 @@ func TestPatientsIsRefusedBeforeItCanUseUpACohort(t *testing.T) {
 func TestADryRunPrintsWhatItWouldUseUp(t *testing.T) {
 	must.Contains(t, fmt.Sprint(planRows(Plan{UsesUp: "these 10 patients"}, cli.Table).Cells), "[uses up these 10 patients]")
 	must.Lacks(t, fmt.Sprint(planRows(Plan{}, cli.Table).Cells), "uses up")
+}
+
+func TestTheTypedFlagsMakeTheSameCommand(t *testing.T) {
+	cmd := Command()
+	must.OK(t, cmd.ParseFlags([]string{"--cohort", "af", "--stat", "patients", "--dry-run", "--reverify", "--with-key=false", "--report", "my study.csv", "--timeout", "5m"}))
+	must.Equal(t, strings.Join(typedFlags(cmd.Flags()), " "), "--stat patients --cohort af --report 'my study.csv' --reverify --timeout 5m --with-key=false")
 }

@@ -1,38 +1,30 @@
 package querier
 
 import (
-	"cmp"
 	"slices"
 
-	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/roles/querier/failure"
 	"statnet/stat"
 )
 
-// allowedQuery returns an example from the first rule that names a cohort or a patient. It skips the cohorts
-// that are used up for the statistic patients, and returns the first of them if it finds nothing else.
+// allowedQuery returns an example from the first rule that names a cohort or a patient.
 func (q *Querier) allowedQuery() failure.Allowed {
-	fallback := failure.Allowed{Querier: q.ID}
 	for _, r := range q.rules() {
 		if len(r.Statistics) == 0 || len(r.Signals) == 0 {
 			continue
 		}
 		example := failure.Allowed{Querier: q.ID, Statistic: r.Statistics[0], Signal: r.Signals[0], Purpose: r.Purpose}
-		for _, example.Cohort = range r.Cohorts {
-			if example.UsedUp = q.usedUpExample(example); example.UsedUp == nil {
-				return example
-			}
-			if fallback.UsedUp == nil {
-				fallback = example
-			}
+		if len(r.Cohorts) > 0 {
+			example.Cohort = r.Cohorts[0]
+			return example
 		}
-		if named := patientsOf(r); len(named) > 0 && example.Cohort == "" {
+		if named := patientsOf(r); len(named) > 0 {
 			example.Patient = named[0]
 			return example
 		}
 	}
-	return fallback
+	return failure.Allowed{Querier: q.ID}
 }
 
 // neededGrant returns the right that would allow a query.
@@ -77,9 +69,5 @@ func (q *Querier) refusedDraftError(ask Request, rec *record.Query, refusal erro
 	if !lacksRule || slices.ContainsFunc(q.rules(), anyPurpose.allowedBy) {
 		return q.blameOwnMinimum(rec, r, q.refusalError(planning, refusal))
 	}
-	allowed := q.allowedQuery()
-	if allowed.UsedUp != nil { // the result about the requested cohort says most
-		allowed.UsedUp = cmp.Or(q.resultAbout(ask.Cohort, fsm.CountsPatients), allowed.UsedUp)
-	}
-	return failure.Wrap(failure.PolicyRefusal{Refusal: factsOf(planning, r), Allowed: allowed, Grant: new(q.neededGrant(ask))}, refusal)
+	return failure.Wrap(failure.PolicyRefusal{Refusal: factsOf(planning, r), Allowed: q.allowedQuery(), Grant: new(q.neededGrant(ask))}, refusal)
 }

@@ -2,14 +2,18 @@ package querier
 
 import (
 	"context"
+	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/roles/node"
 	"statnet/roles/querier/failure"
 	"statnet/stat"
+	"statnet/wire"
 )
 
 const purposeResearch = "research"
@@ -24,12 +28,47 @@ func (a Request) MayOmitWindow() bool {
 }
 
 // completeWindow is [Querier.withDefaultWindow] on the newest ledger, which may have another querier's result.
+// It demands a window for patients who may still be recording, because a result of their time so far would be final.
 func (q *Querier) completeWindow(ctx context.Context, ask Request) (Request, error) {
 	if ask.HasWindow() {
 		return ask, nil
 	}
 	q.catchUp(ctx)
-	return q.withDefaultWindow(ask)
+	ask, err := q.withDefaultWindow(ask)
+	if err != nil {
+		return ask, err
+	}
+	rec := new(record.Query)
+	_, _ = q.setSubject(rec, ask) // the request has got past its errors
+	if live := q.liveGateways(ctx, rec.Cohort); len(live) > 0 {
+		return ask, failure.New(failure.WindowRequired{Live: live})
+	}
+	return ask, nil
+}
+
+// liveGateways returns the gateways of a cohort that have a live patch, by their servers' status. Nothing is known of
+// one that is offline, but research has no result without it.
+func (q *Querier) liveGateways(ctx context.Context, cohort string) (ids []string) {
+	if q.ServerDetail == nil {
+		return nil
+	}
+	var mu sync.Mutex
+	servers, detail := q.Cluster.Servers, map[string]string{}
+	node.Probe(ctx, len(servers), len(servers), func(ctx context.Context, i int) error {
+		own, err := q.ServerDetail(ctx, servers[i].ID)
+		mu.Lock()
+		defer mu.Unlock()
+		maps.Copy(detail, own)
+		return err
+	})
+	mu.Lock()
+	defer mu.Unlock()
+	for _, patient := range q.membersOf(cohort) {
+		if g, ok := q.Cluster.GatewayOf(patient); ok && detail[wire.LivePrefix+g.ID] != "" {
+			ids = append(ids, g.ID)
+		}
+	}
+	return unique(ids)
 }
 
 // withDefaultWindow gives a request for research that has no window the one that has a study's whole recordings.
@@ -53,7 +92,7 @@ func (q *Querier) withDefaultWindow(ask Request) (Request, error) {
 			w = earlier.Record.Window()
 		}
 	})
-	ask.From, ask.To, ask.isDefault = unixTime(w.From), unixTime(w.To), true
+	ask.From, ask.To = unixTime(w.From), unixTime(w.To)
 	return ask, nil
 }
 
@@ -83,7 +122,7 @@ func commonStep(seconds int64, grain config.Duration) int64 {
 //   - It begins before the study's window, so the recordings have kept earlier dates.
 //   - Both have the statistic patients and no proofs. The verifiers then demand the same window.
 func resultToFollow(s *fsm.State, rec *record.Query, study record.Span) *fsm.Query {
-	members := s.PatientsOf(&record.Query{Cohort: rec.Cohort, From: record.Always - 1, To: record.Always})
+	members := presentMembers(s, rec.Cohort)
 	for _, earlier := range slices.Backward(s.ReleasedQueries(0)) {
 		shared, r := len(sharedPatients(earlier, members)), earlier.Record
 		isComparable := shared > 0 && r.From >= s.ProofsFrom() && fsm.CountsPatients(r) == fsm.CountsPatients(rec) && r.Statistic != string(series)
@@ -92,6 +131,10 @@ func resultToFollow(s *fsm.State, rec *record.Query, study record.Span) *fsm.Que
 		}
 	}
 	return nil
+}
+
+func presentMembers(s *fsm.State, cohort string) []record.Pseudonym {
+	return s.PatientsOf(&record.Query{Cohort: cohort, From: record.Always - 1, To: record.Always})
 }
 
 // sharedPatients returns those of some patients whom a result has.

@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
+	"statnet/wire"
 )
 
 func TestTheWindowOfAStudy(t *testing.T) {
@@ -88,4 +90,17 @@ func TestADoctorNeedsAWindow(t *testing.T) {
 	_, err := q.Run(t.Context(), bare(stat.Mean, ""))
 	checkError(t, err, cli.Usage, "--window: required")
 	must.Equal(t, len(w.Taken), 0)
+}
+
+func TestLivePatientsNeedAWindow(t *testing.T) {
+	r := newResearch(t, fsmtest.Options{}, researchRule)
+	r.q.ServerDetail = func(context.Context, string) (map[string]string, error) {
+		return map[string]string{wire.LivePrefix + "gw-2": "true", wire.LivePrefix + "gw-of-others": "true"}, nil
+	}
+	_, err := r.run(t, bare(stat.Patients, "study"))
+	checkError(t, err, cli.Usage, "--window: required", "live patches record at gw-2;")
+	_, err = r.dryRun(t, bare(stat.Patients, "study"))
+	checkError(t, err, cli.Usage, "--window: required")
+	must.Equal(t, len(r.Taken), 0)
+	r.mustRun(t, r.request(stat.Patients, "study", 1))
 }

@@ -9,6 +9,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/config"
 	"statnet/roles/querier/failure"
 	"statnet/roles/querier/report"
 )
@@ -24,18 +25,25 @@ const (
 func (q *Querier) ownMinimum(rec *record.Query) *failure.OwnMinimum {
 	m := &failure.OwnMinimum{Minimum: rec.MinCohort, PolicyMinimum: 1}
 	if rec.Cohort != "" {
-		ask := Request{Spec: StoredQuery{Record: rec}.Spec(), Cohort: rec.Cohort, Purpose: rec.Purpose}
-		rules := q.rules()
-		i := slices.IndexFunc(rules, ask.allowedBy)
-		if i < 0 {
+		rule, ok := q.ruleOf(rec)
+		if !ok {
 			return nil
 		}
-		m.PolicyMinimum = uint64(rules[i].MinCohort)
+		m.PolicyMinimum = uint64(rule.MinCohort)
 	}
 	if m.Minimum <= 1 || m.Minimum < m.PolicyMinimum {
 		return nil
 	}
 	return m
+}
+
+// ruleOf returns the first rule that allows a query about a cohort.
+func (q *Querier) ruleOf(rec *record.Query) (rule config.Rule, ok bool) {
+	ask, rules := Request{Spec: StoredQuery{Record: rec}.Spec(), Cohort: rec.Cohort, Purpose: rec.Purpose}, q.rules()
+	if i := slices.IndexFunc(rules, ask.allowedBy); i >= 0 {
+		return rules[i], true
+	}
+	return rule, false
 }
 
 // ownMinimumOf is [Querier.ownMinimum] for a query that has ended with too few patients. Its answers must be

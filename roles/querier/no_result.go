@@ -55,13 +55,14 @@ func (q *Querier) noResultError(ctx context.Context, query *fsm.Query) error {
 	if replies != nil || query.Outcome == record.OutcomeNoAnswers {
 		k.Excluded = query.Excluded()
 	}
+	k.Flags, k.Ready, k.Repeats = q.flagsOf(query.Record), q.nextWindowEnd(query.Record), q.repeatedResult(query.Record)
 	switch query.Outcome {
 	case record.OutcomeCohortTooSmall:
-		k.OwnMinimum = q.ownMinimumOf(query)
+		k.OwnMinimum, k.Cell = q.ownMinimumOf(query), q.smallCell(query.Record, query.IncludedPatients(), query.Apart)
 	case record.OutcomeTooClose:
 		return &retryError{query.ID, failure.Wrap(k, lacks)}
 	case record.OutcomeNoAnswers:
-		k.CatchingUp, k.Repeats = q.backlogAt(ctx, query).warnings(), q.repeatedResult(query.Record)
+		k.CatchingUp = q.backlogAt(ctx, query).warnings()
 		nothingLacks := len(k.CatchingUp) == 0 && len(k.Missing) == 0
 		if nothingLacks && record.AllDeclined(k.Excluded, record.DeclinedNoData) {
 			return failure.Wrap(k, failure.ErrNoData)

@@ -15,10 +15,10 @@ import (
 func unixTime(s uint64) time.Time { return time.Unix(int64(s), 0).UTC() } // package record bounds the value
 
 // overlapError returns the refusal of a plan by disclosure control: rec overlaps earlier so much that
-// suppression would remove most of its data. first is the attempt that rec repeats, or nil.
-func (q *Querier) overlapError(ctx context.Context, rec *record.Query, earlier, first *fsm.Query) error {
+// suppression would remove most of its data. first is the attempt that rec repeats, or nil. why is the verifier's reason.
+func (q *Querier) overlapError(ctx context.Context, rec *record.Query, earlier, first *fsm.Query, why string) error {
 	if excludeEachOther(rec, earlier.Record) {
-		return q.usedUpError(rec, earlier, nil)
+		return q.usedUpError(rec, earlier, nil, why)
 	}
 	return failure.Wrap(q.overlapOf(ctx, rec, earlier, first), failure.ErrNoResult)
 }
@@ -27,7 +27,7 @@ func (q *Querier) overlapError(ctx context.Context, rec *record.Query, earlier, 
 // result.
 func (q *Querier) tooCloseError(ctx context.Context, query, earlier *fsm.Query) error {
 	if excludeEachOther(query.Record, earlier.Record) {
-		return q.usedUpError(query.Record, earlier, query)
+		return q.usedUpError(query.Record, earlier, query, "")
 	}
 	k := q.overlapOf(ctx, query.Record, earlier, query)
 	k.Ended = query
@@ -43,7 +43,8 @@ func (q *Querier) overlapOf(ctx context.Context, rec *record.Query, earlier, ans
 }
 
 func (q *Querier) earlierResult(earlier *fsm.Query) report.EarlierResult {
-	return report.EarlierResult{Querier: trimRole(earlier.Querier), Own: earlier.Querier == q.Signer.Path(), At: time.UnixMilli(int64(earlier.T0))}
+	return report.EarlierResult{Querier: trimRole(earlier.Querier), Own: earlier.Querier == q.Signer.Path(), At: time.UnixMilli(int64(earlier.T0)),
+		IsUnopened: earlier.Phase == fsm.Closed && !earlier.Outcome.Opened()}
 }
 
 // liftOf returns the query that lifts the restriction which unproven results from before ledger protocol

@@ -36,7 +36,6 @@ func (q *Querier) checkDeliberate(rec *record.Query, ask Request, rule config.Ru
 	if !k.IsOffGrain && k.Ready.IsZero() {
 		return nil
 	}
-	k.UsedUp = q.resultInTheWay(rec.Cohort, k.From, k.To)
 	return failure.New(k)
 }
 

@@ -68,8 +68,8 @@ func (r *research) settle(t *testing.T, id record.Hash) {
 	}
 	list := l.RepliesOf(id, answers)
 	taken, planner := l.Taken(id, list), disclosure.NewPlanner(l.Index)
-	if !taken.ExpectedOutcome().Opened() {
-		r.Settle(id, list)
+	if outcome := disclosure.ExpectedOutcome(taken); !outcome.Opened() {
+		r.ends(id, outcome, record.Hash{}, list)
 		return
 	}
 	for _, released := range l.State.ReleasedQueries(0) {
@@ -137,12 +137,13 @@ func withAndWithoutProofs(t *testing.T, test func(*testing.T, *research)) {
 	}
 }
 
-func TestPatientsAreUsedUpExceptForTheRepeat(t *testing.T) {
+func TestAResultOfPatientsRulesOutASmallCellAndAllowsItsRepeat(t *testing.T) {
 	withAndWithoutProofs(t, func(t *testing.T, r *research) {
 		ask := r.request(stat.Patients, "study", 1)
 		f, err := r.dryRun(t, ask)
 		must.OK(t, err)
-		must.Contains(t, f.UsesUp, "these 12 patients for this statistic, for good", "outside this window can never be added")
+		must.Contains(t, f.UsesUp, "these 12 patients", "outside this window can never be added")
+		must.Contains(t, strings.Join(f.Warnings, "\n"), "study and most exclude each other")
 
 		first := r.mustRun(t, ask)
 		rec, id := first.Query.Record, shortID(first.Query.ID)
@@ -152,12 +153,17 @@ func TestPatientsAreUsedUpExceptForTheRepeat(t *testing.T) {
 		must.Equal(t, first.Result.Patients.Count, 12)
 		must.Contains(t, printedAs(t, cli.Table, r.q.output(first)), "\nused up ", " these 12 patients for this statistic")
 
-		for _, other := range []Request{r.request(stat.Patients, "study", 2), r.request(stat.Patients, "most", 1)} {
-			text := r.refuses(t, other, "has counted some of these patients", "statnet report "+id, "a cohort of other patients",
-				"statnet query --stat patients --cohort study --purpose research --from 2026-11-18T10:00:00Z --to 2026-11-18T11:00:00Z --min-cohort 12\n")
-			must.Lacks(t, text, "query a window")
-			_, err = r.dryRun(t, other)
-			checkError(t, err, cli.Refused, "overlaps query "+id)
+		most, cell := r.request(stat.Patients, "most", 1), "too few patients in a cell: 1, and each needs 10"
+		r.refuses(t, most, "overlaps query "+id, cell, "statnet report "+id)
+		_, err = r.dryRun(t, most)
+		checkError(t, err, cli.Refused, "overlaps query "+id, cell)
+		_, err = r.q.DryRun(t.Context(), most, true)
+		checkError(t, err, cli.Refused, "overlaps query "+id, cell)
+		if longer := r.request(stat.Patients, "study", 2); !first.Proven {
+			const window = "--from 2026-11-18T10:00:00Z --to 2026-11-18T11:00:00Z\n"
+			r.refuses(t, longer, "in another window", window)
+			_, err = r.dryRun(t, longer)
+			checkError(t, err, cli.Refused, "overlaps query "+id, window)
 		}
 		text := r.refuses(t, r.request(stat.Mean, "study", 1), "has used up this time", "next:  query a window outside Wed 18 Nov 2026, 10:00 to 11:00 UTC")
 		must.Lacks(t, text, "repeat")
@@ -168,7 +174,6 @@ func TestPatientsAreUsedUpExceptForTheRepeat(t *testing.T) {
 		f, err = r.dryRun(t, ask)
 		must.OK(t, err)
 		must.Contains(t, f.UsesUp, "nothing more", id)
-		must.ContainsIf(t, f.UsesUp, "refused otherwise", !first.Proven)
 		must.Equal(t, r.mustRun(t, ask).Result.PerPatient, first.Result.PerPatient)
 	})
 }
@@ -201,19 +206,76 @@ func TestARepeatWithOtherRecordingsIsRefused(t *testing.T) {
 	ask := r.request(stat.Patients, "study", 1)
 	first := r.mustRun(t, ask)
 	r.L.Worn = func(_ record.Pseudonym, epoch uint64) bool { return epoch%2 == 0 }
-	text := r.refuses(t, ask, "have changed since your result", "statnet report "+shortID(first.Query.ID))
+	text := r.refuses(t, ask, "with other recordings", "statnet report "+shortID(first.Query.ID))
 	must.Lacks(t, text, "statnet query")
 }
 
-func TestAMemberWithoutDataNamesTheMinimumThatWorks(t *testing.T) {
+func TestAMemberWithoutDataNamesTheCommandThatWorks(t *testing.T) {
+	for _, s := range []stat.Statistic{stat.Patients, stat.Mean} {
+		r := newResearch(t, fsmtest.Options{}, researchRule)
+		ask := bare(s, "study")
+		r.q.Flags = failure.Flags{"--stat " + string(s), "--cohort study", "--output json"}
+		r.absent = []record.Pseudonym{pseudonymOf("p-0001"), pseudonymOf("p-0005"), pseudonymOf("p-0009")}
+		must.Lacks(t, r.refuses(t, ask, "the policy's minimum of 10 rules out"), "statnet query")
+		r.refuses(t, bare(s, "few"), "only 9 patients", "the policy's minimum of 10 rules out")
+		r.absent = r.absent[:1]
+		r.refuses(t, ask, "only 11 patients with data, and the query requires 12", "p-0001", "nothing was used up",
+			": statnet query --stat "+string(s)+" --cohort study --output json --min-cohort 11\n")
+		ask.MinCohort = 11
+		r.mustRun(t, ask)
+	}
+}
+
+func TestAWithdrawalAfterAResultLeavesNoCommand(t *testing.T) {
+	for _, s := range []stat.Statistic{stat.Patients, stat.Mean} {
+		r := newResearch(t, fsmtest.Options{}, researchRule)
+		id := shortID(r.mustRun(t, bare(s, "study")).Query.ID)
+		r.absent = []record.Pseudonym{pseudonymOf("p-0001")}
+		must.Lacks(t, r.refuses(t, bare(s, "study"), "no query of this cohort can have a result", "in a cell: 1,", "statnet report "+id), "--min-cohort")
+	}
+}
+
+func TestResearchAdvisesNoMinimumWhileAGatewayIsAwaited(t *testing.T) {
+	for _, s := range []stat.Statistic{stat.Patients, stat.Mean} {
+		r := newResearch(t, fsmtest.Options{}, researchRule)
+		for _, tt := range []struct {
+			outcome record.AnswerOutcome
+			flags   failure.Flags
+			code    cli.Code
+			want    string
+		}{
+			{record.DeclinedWindow, failure.Flags{"--cohort study", "--window 1h"}, cli.Refused, "whole recordings: statnet query --cohort study\n"},
+			{record.DeclinedWindow, failure.Flags{"--cohort study"}, cli.Refused, "query again from Wed 18 Nov, 12:03 on"},
+			{record.DeclinedImporting, failure.Flags{"--cohort study"}, cli.Unavailable, "counts from Wed 18 Nov, 12:03 on"},
+		} {
+			r.q.Flags, r.answer = tt.flags, func(id record.Hash, answers map[string]*record.Answer) {
+				answers[gw1] = &record.Answer{QueryID: id, HomeServer: answers[gw1].HomeServer, Outcome: tt.outcome}
+			}
+			_, err := r.run(t, bare(s, "study"))
+			checkError(t, err, tt.code, tt.want, "nothing was used up")
+			must.Lacks(t, nextOf(err), "--min-cohort")
+		}
+	}
+}
+
+func TestAQueryThatWasTalliedWithoutAResultPrintsItsRepeat(t *testing.T) {
 	r := newResearch(t, fsmtest.Options{}, researchRule)
-	ask := r.request(stat.Patients, "study", 1)
-	r.absent = []record.Pseudonym{pseudonymOf("p-0001")}
-	r.refuses(t, ask, "only 11 patients with data, and the query requires 12", "p-0001", "--min-cohort 11 ", "can then never be added", "nothing was used up",
-		"next:  query a window that includes the recording of every member")
-	r.absent = append(r.absent, pseudonymOf("p-0005"), pseudonymOf("p-0009"))
-	must.Lacks(t, r.refuses(t, ask, "the policy's minimum of 10 rules out"), "--min-cohort 9")
-	r.refuses(t, r.request(stat.Patients, "few", 1), "only 9 patients", "the policy's minimum of 10 rules out")
+	settle := r.OnQuery
+	r.OnQuery = func(id record.Hash) {
+		r.Change(func(l *fsmtest.Ledger) {
+			r.Settle(id, l.Replies(id, l.Gateways...))
+			r.ends(id, record.OutcomeShareMissing, record.Hash{}, nil)
+		})
+	}
+	const window = "--from 2026-11-18T10:00:00Z --to 2026-11-18T11:00:00Z"
+	r.q.Flags = failure.Flags{"--stat patients", "--window 1h", "--cohort study"}
+	_, err := r.run(t, r.request(stat.Patients, "study", 1))
+	checkError(t, err, cli.Unavailable, "has used up", "statnet query --stat patients --cohort study "+window+"\n")
+
+	r.OnQuery, r.q.Flags = settle, failure.Flags{"--cohort most"}
+	text := r.refuses(t, r.request(stat.Patients, "most", 1), "tallied without a result", "statnet query "+window+" --stat patients --cohort study --min-cohort 12\n")
+	must.Lacks(t, text, "your result of")
+	r.mustRun(t, r.request(stat.Patients, "study", 1))
 }
 
 func TestPatientsWithErasedTimeIsPartial(t *testing.T) {
@@ -256,7 +318,11 @@ func TestAVerifiersRefusalsOfPatientsAreToldApart(t *testing.T) {
 	r.Change(func(*fsmtest.Ledger) { l.Batch(l.Gateways, samples...); l.Cut(20) })
 	r.HoldBatches()
 	ask := r.request(stat.Patients, "study", 1)
-	r.refuses(t, ask, "only 11 patients with data, and the query requires 12", "--min-cohort 11 ", "may still be importing")
+	_, err := r.dryRun(t, ask)
+	checkError(t, err, cli.Refused, "only 11 patients with data, and the query requires 12", "may still be importing")
+	must.Lacks(t, nextOf(err), "--min-cohort")
+	r.refuses(t, ask, "only 11 patients with data, and the query requires 12", "--min-cohort 11\n")
+	must.Equal(t, r.Taken[0].MinCohort, 12)
 
 	p, err := r.q.newDraft(ask, r.q.anyServer())
 	must.OK(t, err)
@@ -328,7 +394,7 @@ func TestAdviceCombinesNoExclusiveGrants(t *testing.T) {
 		want    string
 		mayHave bool
 	}{
-		"pooled beside patients":  {rule("dr-a", "patients", "purpose: research"), stat.Variance, "--stat patients --cohort most --purpose research --from FROM --to TO --dry-run", false},
+		"pooled beside patients":  {rule("dr-a", "patients", "purpose: research"), stat.Variance, "--stat patients --signal rr --purpose research --cohort most --dry-run", false},
 		"patients beside pooled":  {rule("dr-a", "mean", "purpose: research"), stat.Patients, "to dr-a, which excludes --stat patients on cohort study; revoking it frees no time", false},
 		"beside another's grant":  {rule("dr-b", "mean", "purpose: clinical"), stat.Patients, "revoke the grant of pooled statistics to dr-b", false},
 		"beside an exempt doctor": {rule("dr-b", "mean", "purpose: clinical, patients: ["+patientIDs(11)+"]"), stat.Patients, "--stat patients --signal rr --purpose research", true},
@@ -430,7 +496,7 @@ func TestAnAuditedWindowOfPatientsIsNotShortened(t *testing.T) {
 		ask.From, ask.To = ask.From.Add(tt.from), ask.To.Add(tt.to)
 		_, err := r.run(t, ask)
 		checkError(t, err, cli.Usage, "could never be added")
-		must.Contains(t, nextOf(err), "has every recording", want)
+		must.Contains(t, nextOf(err), "leave out the window", want)
 		_, err = r.dryRun(t, ask)
 		checkError(t, err, cli.Usage, want)
 
@@ -443,40 +509,6 @@ func TestAnAuditedWindowOfPatientsIsNotShortened(t *testing.T) {
 	_, err := r.run(t, lastDay)
 	checkError(t, err, cli.Usage, "could never be added", "query the enclosing window")
 	must.Equal(t, len(r.Taken), 0)
-
-	first := r.mustRun(t, whole)
-	_, err = r.run(t, lastDay)
-	must.Contains(t, nextOf(err), "statnet report "+shortID(first.Query.ID))
-	must.Lacks(t, nextOf(err), "window")
-}
-
-func TestNoWindowIsAdvisedThatAPooledResultRulesOut(t *testing.T) {
-	r := newResearch(t, fsmtest.Options{}, researchRule)
-	open := "statnet report " + shortID(r.mustRun(t, r.request(stat.Mean, "study", 1)).Query.ID) // 10:00 to 11:00
-	must.Contains(t, r.refuses(t, r.request(stat.Variance, "study", 1)), open,
-		"an allowed query: statnet query --stat patients --cohort study --purpose research --from FROM --to TO --dry-run")
-	for hours, isInTheWay := range map[time.Duration]bool{0: true, 1: false} {
-		ask := r.request(stat.Patients, "study", 2)
-		ask.To = ask.To.Add(-hours*time.Hour - time.Minute)
-		_, err := r.run(t, ask)
-		must.ContainsIf(t, nextOf(err), open+"; or query a window outside Wed 18 Nov 2026, 10:00 to 11:00 UTC", isInTheWay)
-		must.ContainsIf(t, nextOf(err), "enclosing window", !isInTheWay)
-	}
-}
-
-func TestARepeatIsAdvisedOnlyIfThePolicyAllowsIt(t *testing.T) {
-	for limit, isAllowed := range map[string]bool{"max_repeats: 2": true, "max_repeats: 1": false, "grain: 2h": false} {
-		r := newResearch(t, fsmtest.Options{}, researchRule)
-		r.mustRun(t, r.request(stat.Patients, "study", 1)) // 10:00 to 11:00
-		r.Change(func(l *fsmtest.Ledger) {
-			rule := strings.NewReplacer("max_repeats: 300", limit, ", most, few", "").Replace(researchRule)
-			l.Must("operator/op-1", l.Policy(fmt.Sprintf("version: 1\ncohorts: [{id: study, patients: [%s]}]\npolicy: [%s]\n", patientIDs(12), rule)))
-			l.Cut(20)
-		})
-		other := r.request(stat.Patients, "study", 3)
-		other.To = other.To.Add(-time.Hour)
-		must.ContainsIf(t, r.refuses(t, other, "has counted some of these patients"), "repeat that query", isAllowed)
-	}
 }
 
 func TestAnAuditedQueryOfPatientsNamesOneOfSeveralCohorts(t *testing.T) {
@@ -496,20 +528,11 @@ func TestPatientsStatesTheLeastAndTheMostRecordedTime(t *testing.T) {
 	must.Contains(t, text, "\nrecorded ", " 0 h 55 min to 1 h 00 min per patient")
 }
 
-func TestNoExampleIsAboutUsedUpPatients(t *testing.T) {
-	const rule = "{querier: dr-a, statistics: [patients], signals: [rr], cohorts: [most, study], min_cohort: 10, purpose: research, max_repeats: 1}"
-	r := newResearch(t, fsmtest.Options{}, rule)
-	ask, pooled := r.request(stat.Patients, "most", 1), r.request(stat.Mean, "most", 1)
-	open := "statnet report " + shortID(r.mustRun(t, ask).Query.ID)
-	must.Lacks(t, r.refuses(t, pooled, "P1: ", open, "of cohort most"), "an allowed query")
-
-	r.Change(func(l *fsmtest.Ledger) {
-		l.Must("operator/op-1", l.Policy(fmt.Sprintf("version: 1\ncohorts: [{id: study, patients: [p-0012]}, {id: most, patients: [%s]}]\npolicy: [%s]\n", patientIDs(11), rule)))
-		l.Cut(20)
-	})
-	r.q.Cluster = r.L.State.Cluster()
-	r.refuses(t, pooled, "--cohort study --purpose research --from FROM")
-	r.refuses(t, ask, "P6: ", open)
+func TestARepeatWithoutAWindowCountsForMaxRepeats(t *testing.T) {
+	r := newResearch(t, fsmtest.Options{Proofs: true}, strings.Replace(researchRule, "max_repeats: 300", "max_repeats: 1", 1))
+	open := "statnet report " + shortID(r.mustRun(t, bare(stat.Patients, "study")).Query.ID)
+	r.pass(2 * time.Hour)
+	r.refuses(t, bare(stat.Patients, "study"), "P6: ", open)
 }
 
 func TestAGatewayThatDeclinesARepeatOfPatientsIsNotAwaited(t *testing.T) {

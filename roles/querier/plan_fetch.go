@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"statnet/chain/disclosure"
 	"statnet/chain/fsm"
@@ -44,6 +45,32 @@ func (q *Querier) fetchPlan(ctx context.Context, p *draftQuery) error {
 		return tooManyStaysError(p.record)
 	}
 	return failure.Wrap(failure.NoValidPlan{}, invalid)
+}
+
+// fetchPlanToSend is [Querier.fetchPlan] for a query that will be sent. One for research is sent even if a verifier
+// finds too few recordings for its own minimum, because only the gateways can tell a late recording from one that
+// will never come. It keeps that minimum, so it has no result unless they have come meanwhile.
+func (q *Querier) fetchPlanToSend(ctx context.Context, p *draftQuery) error {
+	err := q.fetchPlan(ctx, p)
+	e, isFailure := errors.AsType[*failure.Error](err)
+	if !isFailure || p.record.Purpose != purposeResearch || p.record.After != (record.Hash{}) {
+		return err
+	}
+	switch e.Kind.(type) {
+	case failure.TooFewCounted, failure.TooFewRecorded:
+	default:
+		return err
+	}
+	own, minimum := p.record.MinCohort, p.plan.Minimum
+	p.record.MinCohort = 1
+	switch withLeast := q.fetchPlan(ctx, p); {
+	case withLeast != nil && fsm.CountsPatients(p.record):
+		return withLeast
+	case withLeast != nil, len(p.record.Without) > 0:
+		return err
+	}
+	p.record.MinCohort, p.plan.Minimum = own, minimum
+	return nil
 }
 
 // errOtherSubject reports a plan about other patients or stays. Either side's ledger may be behind.
@@ -112,7 +139,11 @@ func (q *Querier) planError(ctx context.Context, rec *record.Query, err error) e
 		return q.unreachableError(ctx, planning, err)
 	}
 	if earlier := q.findOverlapped(ctx, r.Text); earlier != nil {
-		return q.overlapError(ctx, rec, earlier, q.lookUp(rec.After))
+		_, why, _ := strings.Cut(r.Text, ") ")
+		return q.overlapError(ctx, rec, earlier, q.lookUp(rec.After), why)
+	}
+	if strings.Contains(r.Text, needsGateways) {
+		return failure.Wrap(failure.LedgerRefusal{Refusal: factsOf(planning, r)}, err)
 	}
 	if fsm.CountsPatients(rec) && r.Rule == "P3" {
 		return q.tooFewCountedError(ctx, rec, r)

@@ -165,7 +165,11 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 			if p.window != tt.window || rec.From != uint64(tt.window.From) || rec.To != uint64(tt.window.To) {
 				t.Errorf("window = %v, in the record %d to %d, want %v", p.window, rec.From, rec.To, tt.window)
 			}
-			if rec.Coordinator != "server/s2" || rec.TimeoutMS != 60_000 || rec.MinCohort != max(1, ask.MinCohort) || rec.NotAfter != w.L.NowMS+5*60_000 {
+			minimum := max(1, ask.MinCohort)
+			if tt.purpose == purposeResearch {
+				minimum = uint64(len(whom))
+			}
+			if rec.Coordinator != "server/s2" || rec.TimeoutMS != 60_000 || rec.MinCohort != minimum || rec.NotAfter != w.L.NowMS+5*60_000 {
 				t.Errorf("record = %+v", rec)
 			}
 		})

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/roles/querier/failure"
 	"statnet/roles/querier/report"
@@ -18,14 +17,11 @@ const askOfficer = "ask a data protection officer: only a signed policy document
 // the querier a cohort.
 func suggest(a failure.Allowed) string {
 	command := fmt.Sprintf("an allowed query: statnet query --stat %s --signal %s --window 24h --purpose %s", a.Statistic, a.Signal, a.Purpose)
-	dryRun := fmt.Sprintf("statnet query --stat %s --cohort %s --purpose %s --from FROM --to TO --dry-run", a.Statistic, a.Cohort, a.Purpose)
 	switch {
-	case a.UsedUp != nil && fsm.CountsPatients(a.UsedUp.Earlier.Record):
-		return adviseOnUsedUp(*a.UsedUp)
-	case a.UsedUp != nil: // the policy has refused the request, so another window alone does not help
-		return adviseOnUsedUp(*a.UsedUp) + "; an allowed query: " + dryRun
-	case a.Cohort != "" && a.Statistic == config.PerPatient: // an arbitrary window would use up the patients
-		return "an allowed query, in " + wholeWindow + ": " + dryRun
+	case a.Repeats != nil:
+		return otherPatients + orOpen(a.Repeats)
+	case a.Cohort != "" && a.Purpose == "research": // its result restricts all later ones
+		return strings.Replace(command, " --window 24h", "", 1) + " --cohort " + a.Cohort + " --dry-run"
 	case a.Cohort != "":
 		return command + " --cohort " + a.Cohort
 	case a.Patient != "":

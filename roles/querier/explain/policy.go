@@ -165,7 +165,7 @@ func adviseOnOverlap(k failure.Overlap) (typed, clicked string) {
 	if len(k.Offline) > 0 {
 		others = ", " + later + ", or again when " + strings.Join(k.Offline, " and ") + " can answer"
 	}
-	if k.Earlier.Own {
+	if k.Earlier.Own && !k.Earlier.IsUnopened {
 		return "open that one: " + reportCommand(k.EarlierID) + others, "open that one on the Results page" + others
 	}
 	repeat := "repeat exactly the query of " + k.Earlier.Querier + others

@@ -15,7 +15,11 @@ func aboutRequest(kind failure.Kind, cause error) wording {
 	aDay, trend := Arg{"window", "24h"}, Arg{"stat", "course"}
 	switch k := kind.(type) {
 	case failure.WindowRequired:
-		return usage("%s: required, or %s and %s, e.g. %s", Arg{Name: "window"}, Arg{Name: "from"}, Arg{Name: "to"}, Arg{Name: "window", Value: "24h"})
+		w := usage("%s: required, or %s and %s, e.g. %s", Arg{Name: "window"}, Arg{Name: "from"}, Arg{Name: "to"}, Arg{Name: "window", Value: "24h"})
+		if len(k.Live) > 0 {
+			return w.because("only a study of files needs no window, and live patches record at " + strings.Join(k.Live, ", ") + "; " + notSent)
+		}
+		return w
 	case failure.WindowBefore1970:
 		return usage("window %s: starts before 1970; try %s", formatSpan(k.From, k.To), aDay)
 	case failure.WindowInFuture:

@@ -86,7 +86,7 @@ func describeEnd(query *fsm.Query) string {
 }
 
 func noResult(k failure.NoResult) wording {
-	if w, ok := noPatientsResult(k); ok {
+	if w, ok := lackingMembers(k); ok {
 		return w
 	}
 	w, excluded := describeOutcome(k), k.Excluded
@@ -104,6 +104,24 @@ func noResult(k failure.NoResult) wording {
 	}
 	for _, e := range excluded {
 		w.terminal.Cause += fmt.Sprintf("; %s: %s", strings.TrimPrefix(e.Path, record.RoleGateway+"/"), e.Code)
+	}
+	if k.Query.Audited() && k.Query.Released() {
+		return w.tallied(k)
+	}
+	return w
+}
+
+// tallied says that an audited query counts as a result although it has none, and gives its repeat.
+func (w wording) tallied(k failure.NoResult) wording {
+	flags := k.Flags
+	if hasWindow(flags) { // it may be relative to now
+		flags = withWindowOf(k.Query.Record, flags)
+	}
+	const usedUp = "the query was tallied, so it has used up as much as a result"
+	w.terminal.Cause += "; " + usedUp
+	w.terminal.Next += "; its repeat uses up nothing more: " + queryCommand(flags)
+	if failure.RequiresAll(k.Query.Record) {
+		w.page.Cause = report.Capitalise(usedUp)
 	}
 	return w
 }

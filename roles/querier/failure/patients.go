@@ -8,17 +8,24 @@ import (
 	"statnet/roles/querier/report"
 )
 
-// These kinds concern the statistic patients, whose audited result uses up its patients and their time.
+// These kinds concern research and the statistic patients, whose audited results restrict all later ones.
+
+// RequiresAll reports whether a query requires every member of its cohort unless it has a minimum of its own.
+func RequiresAll(q *record.Query) bool { return fsm.CountsPatients(q) || q.Purpose == "research" }
+
+// Flags are the flags of `statnet query`, each with its value and quoted for a shell, as in "--cohort af".
+type Flags []string
 
 // UsedUp is a query that disclosure control refuses beside an earlier result, if at least one of the two
 // has the statistic patients.
 type UsedUp struct {
 	refused
-	Query     *record.Query
-	Ended     *fsm.Query // the query, if it was registered and ended as too close
-	Earlier   *fsm.Query
-	Whose     report.EarlierResult
-	MayRepeat bool // the policy allows the querier the earlier query
+	Query   *record.Query
+	Ended   *fsm.Query // the query, if it was registered and ended as too close
+	Earlier *fsm.Query
+	Whose   report.EarlierResult
+	Why     string // continues a sentence that begins with the earlier result; "" if the reason is not known
+	Flags   Flags
 }
 
 // SeveralCohorts is an audited query of the statistic patients that names none of several granted cohorts.
@@ -33,17 +40,20 @@ type WindowWouldShrink struct {
 	From, To   time.Time // the enclosing window
 	IsOffGrain bool
 	Ready      time.Time // from when the enclosing window can be queried; zero if it can already
-	UsedUp     *UsedUp   // see [Allowed]; nil unless an earlier result rules out the enclosing window too
 }
 
-// TooFewCounted is a query of the statistic patients that would count fewer patients than it requires.
+// TooFewCounted is a query that would count fewer patients than it requires; see [RequiresAll].
 type TooFewCounted struct {
 	refused
 	Patients, Minimum uint64
 	Own               *OwnMinimum // nil if Minimum is the policy's
 	Missing           []report.MissingPart
-	CatchingUp        []string // warnings about the gateways that are proving their past
-	ByStays           bool     // the others have no stay that can be queried; otherwise they have no data
+	CatchingUp        []string  // warnings about the gateways that are proving their past
+	ByStays           bool      // the others have no stay that can be queried; otherwise they have no data
+	IsForecast        bool      // no gateway was asked, so the others may still come
+	Ready             time.Time // from when a window can have the members who have joined after this one; zero if none has
+	Cell              *UsedUp   // what rules out a result of Patients; may be nil
+	Flags             Flags
 }
 
 // TooLittleCover is a query of the statistic patients whose result could isolate a few of them.

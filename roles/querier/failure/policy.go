@@ -18,7 +18,7 @@ type Allowed struct {
 	Statistic, Signal, Purpose string
 	Cohort, Patient            string
 
-	UsedUp *UsedUp // an earlier result that rules out the example for the last day; it has only Earlier and Whose
+	Repeats *UsedUp // the result that the refused query would repeat; may be nil
 }
 
 // Grant is the right that would allow a query. Cohort or Patients is empty if the querier gave no name,

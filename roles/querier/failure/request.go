@@ -9,7 +9,10 @@ import (
 // These kinds say that a request cannot become a query. Nothing was sent.
 
 // WindowRequired is a request without a window that is not about a study.
-type WindowRequired struct{ invalid }
+type WindowRequired struct {
+	invalid
+	Live []string // ids of the gateways that have live patches, if that is the reason
+}
 
 // WindowBefore1970 is a window that begins before the first epoch.
 type WindowBefore1970 struct {

@@ -1,6 +1,8 @@
 package failure
 
 import (
+	"time"
+
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/roles/querier/report"
@@ -34,12 +36,20 @@ type NoResult struct {
 	Missing           []report.MissingPart // the parts for which the ledger or a gateway gives a reason
 	CatchingUp        []string             // warnings about the gateways that are proving their past
 	OwnMinimum        *OwnMinimum          // nil unless the query has too few patients for its own minimum
-	Repeats           *UsedUp              // see [Allowed]; nil unless the query has the window of an earlier result of patients
+	Repeats           *UsedUp              // an earlier result that has the same window and some of the patients; may be nil
+	Cell              *UsedUp              // what rules out a result of the patients who have answered; may be nil
+	Ready             time.Time            // from when a window for research can end later
+	Flags             Flags
 	Verifiers, Quorum int
 }
 
-// Class depends on the query's outcome.
-func (k NoResult) Class() Class { return ClassOfOutcome(k.Query.Outcome) }
+// Class depends on the query's outcome, unless a gateway has refused its window.
+func (k NoResult) Class() Class {
+	if record.AnyDeclined(k.Excluded, record.DeclinedWindow) {
+		return Refused
+	}
+	return ClassOfOutcome(k.Query.Outcome)
+}
 
 // OwnMinimum is the minimum of patients that a query has set itself, and that is at least the policy's.
 type OwnMinimum struct {

@@ -1,0 +1,39 @@
+package explain
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/roles/querier/failure"
+)
+
+var windowFlags = []string{"--window", "--from", "--to"}
+
+func nameOf(flag string) string {
+	return strings.FieldsFunc(flag, func(r rune) bool { return r == ' ' || r == '=' })[0]
+}
+
+func isWindowFlag(flag string) bool { return slices.Contains(windowFlags, nameOf(flag)) }
+
+func hasWindow(flags failure.Flags) bool { return slices.ContainsFunc(flags, isWindowFlag) }
+
+func withoutWindow(flags failure.Flags) failure.Flags {
+	return slices.DeleteFunc(slices.Clone(flags), isWindowFlag)
+}
+
+func withWindowOf(r *record.Query, flags failure.Flags) failure.Flags {
+	return append(withoutWindow(flags), "--from "+timeOf(r.From).Format(time.RFC3339), "--to "+timeOf(r.To).Format(time.RFC3339))
+}
+
+func minCohortFlag(n uint64) string { return fmt.Sprint("--min-cohort ", n) }
+
+// queryCommand returns the command with some flags. Each of changed replaces the flag of its name.
+func queryCommand(flags failure.Flags, changed ...string) string {
+	for _, flag := range changed {
+		flags = append(slices.DeleteFunc(slices.Clone(flags), func(old string) bool { return nameOf(old) == nameOf(flag) }), flag)
+	}
+	return "statnet query " + strings.Join(flags, " ")
+}

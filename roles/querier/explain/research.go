@@ -1,0 +1,143 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/internal/cli"
+	"statnet/roles/querier/failure"
+	"statnet/roles/querier/report"
+	"statnet/stat"
+)
+
+// This file words the queries that require all members and lack some. A smaller minimum is advised only after
+// every gateway has answered, because a member who is merely late could never be added to the result.
+
+// lackingMembers words a query for research, or of the statistic patients, that has ended for lack of patients or
+// of a gateway. It returns false for any other query or outcome.
+func lackingMembers(k failure.NoResult) (w wording, ok bool) {
+	query := k.Query
+	isShort := query.Outcome == record.OutcomeCohortTooSmall
+	if !failure.RequiresAll(query.Record) || !isShort && query.Outcome != record.OutcomeNoAnswers {
+		return w, false
+	}
+	switch awaited := slices.DeleteFunc(slices.Clone(query.Asked), func(path string) bool { return describeAwaited(query.Answers[path]) == "" }); {
+	case len(awaited) > 0:
+		w = incomplete(k, awaited)
+	case isShort:
+		w = tooFewCounted(failure.TooFewCounted{Patients: query.Participants(), Minimum: query.Minimum, Own: k.OwnMinimum, Missing: k.Missing, Cell: k.Cell, Flags: k.Flags})
+	default:
+		return w, false
+	}
+	w.terminal.What = describeEnd(query)
+	return w, true
+}
+
+// tooFewCounted gives the cause and the advice. The caller says what has failed.
+func tooFewCounted(k failure.TooFewCounted) wording {
+	state, policyMinimum := "with data", k.Minimum
+	if k.ByStays {
+		state = "that can be queried"
+	}
+	cause := fmt.Sprintf("this window has only %s %s, and the query requires %d", cli.Count(int(k.Patients), "patient"), state, k.Minimum)
+	if k.Own != nil {
+		policyMinimum = k.Own.PolicyMinimum
+	}
+	if k.Own != nil && len(k.Own.Absent) > 0 {
+		cause += "; not included: " + report.ListNames(k.Own.Absent)
+	}
+	next := "wait if a recording is still to come; otherwise "
+	switch {
+	case len(k.CatchingUp) > 0:
+		next = "a gateway may still be importing, so look at statnet status and repeat the query when it is done"
+	case k.IsForecast && k.Patients >= policyMinimum:
+		next = "run the query: it uses up nothing while it lacks a member, and the gateways then say whether to wait"
+	case !k.Ready.IsZero():
+		next = "a member has joined after the end of this window; query again from " + report.FormatDayTime(k.Ready) + " on"
+	case k.Patients < policyMinimum && k.IsForecast && hasWindow(k.Flags):
+		next += fmt.Sprintf("leave out the window, because the policy's minimum of %d rules out a smaller --min-cohort: %s", policyMinimum, queryCommand(withoutWindow(k.Flags)))
+	case k.Patients < policyMinimum:
+		next += fmt.Sprintf("no query of this cohort can have a result, because the policy's minimum of %d rules out a smaller --min-cohort", policyMinimum)
+	case k.Cell != nil:
+		next += fmt.Sprintf("no query of this cohort can have a result, because %s %s%s", k.Cell.Whose, k.Cell.Why, orOpen(k.Cell))
+	default:
+		next += "query without the others: " + queryCommand(k.Flags, minCohortFlag(k.Patients))
+	}
+	cause = strings.Join(slices.Concat([]string{cause}, report.DescribeParts(k.Missing), k.CatchingUp), "; ")
+	if len(k.Missing) == 0 && !k.ByStays {
+		cause += "; " + whyAbsent
+	}
+	return wording{Text{Cause: cause + nothingUsedUp, Next: next}, Text{What: pageRules["P3"], Next: chooseAnother}}
+}
+
+func incomplete(k failure.NoResult, awaited []string) wording {
+	var states []string
+	isUncommitted := false
+	for _, path := range awaited {
+		a := k.Query.Answers[path]
+		isUncommitted = isUncommitted || a != nil && a.Stands()
+		states = append(states, strings.TrimPrefix(path, record.RoleGateway+"/")+" "+describeAwaited(a))
+	}
+	cause := "the result needs all of every gateway's recordings, but " + report.ListNames(states)
+	cause = strings.Join(slices.Concat([]string{cause}, report.DescribeParts(k.Missing), k.CatchingUp), "; ")
+	w := wording{
+		terminal: Text{Cause: cause + nothingUsedUp, Next: "repeat the query when statnet status shows that every gateway is online and has caught up"},
+		page:     Text{What: "A gateway has not answered for all of this time", Next: checkWardPage},
+	}
+	switch {
+	case record.AnyDeclined(k.Excluded, record.DeclinedWindow):
+		w.terminal.Next, w.page = adviseOnShortWindow(k), Text{What: "This time lacks a part of the recordings", Next: "query the whole recordings"}
+	case slices.ContainsFunc(k.Missing, func(m report.MissingPart) bool { return m.Unprovable }):
+		return w.advising("waiting does not help: query a window without the time that cannot be committed")
+	case record.AnyDeclined(k.Excluded, record.DeclinedBudget):
+		return w.advising("repeat the query after midnight UTC, or ask an operator for a higher budget in the policy")
+	case record.AnyDeclined(k.Excluded, record.DeclinedPolicy) && k.Query.Profile():
+		return w.advising("a profile for research would divide the recordings, so query another statistic")
+	case record.AnyDeclined(k.Excluded, record.DeclinedPolicy):
+		w.terminal.Next = "the gateway's log says why it has declined; if an identical query is still open, repeat this one when that has ended"
+		if k.Repeats != nil {
+			w.terminal.Next += fmt.Sprintf("; if a recording was replaced or lost since %s, %s%s", k.Repeats.Whose, otherPatients, orOpen(k.Repeats))
+		}
+	case record.AnyDeclined(k.Excluded, record.DeclinedImporting):
+		w.terminal.Next += "; a recording that has only just ended counts from " + report.FormatDayTime(k.Ready) + " on, and one that has not ended counts later"
+	case isUncommitted:
+		w.terminal.Next += "; if the time is then still not committed, an import has failed: the gateway's operator repairs the file and imports it again, or ends the stay"
+	}
+	return w
+}
+
+// adviseOnShortWindow is the advice about a gateway that has a member's file outside the window.
+func adviseOnShortWindow(k failure.NoResult) string {
+	switch {
+	case k.Query.Record.Statistic == string(stat.Series):
+		return "a series for research would divide the recordings, so query another statistic"
+	case hasWindow(k.Flags):
+		return "leave out the window, to get the whole recordings: " + queryCommand(withoutWindow(k.Flags))
+	case k.Repeats != nil:
+		return fmt.Sprintf("this is the window of %s, and without proofs a cohort that shares patients with it can have no other; %s", k.Repeats.Whose, otherPatients)
+	}
+	return fmt.Sprintf("query again from %s on; if that is refused too, a recording has kept a date outside the study's window, "+
+		"so ask its hospital for the dates, and give --from and --to", report.FormatDayTime(k.Ready))
+}
+
+// describeAwaited says why a gateway's answer is not enough, or returns "" if it is. a may be nil.
+func describeAwaited(a *fsm.Answer) string {
+	switch {
+	case a == nil:
+		return "is silent"
+	case a.Stands() && slices.ContainsFunc(a.Record.Omissions, func(o record.Omission) bool { return o.Cause == record.CauseNotCommitted }):
+		return "has not committed to all of it"
+	case a.Stands():
+		return ""
+	}
+	return cmp.Or(declines[a.Reason], fmt.Sprintf("was excluded (%s)", a.Reason))
+}
+
+var declines = map[record.Code]string{
+	record.DeclinedImporting.Exclusion(): "is still importing, proving or awaiting a recording",
+	record.DeclinedWindow.Exclusion():    "has a recording that the window cuts or lacks",
+}
