@@ -20,6 +20,12 @@ func (q *Querier) overlapError(ctx context.Context, rec *record.Query, earlier, 
 	if excludeEachOther(rec, earlier.Record) {
 		return q.usedUpError(rec, earlier, nil, why)
 	}
+	if members := q.patientsOfQuery(rec); failure.RequiresAll(rec) && rec.MinCohort >= uint64(len(members)) {
+		rule, _ := q.ruleOf(rec)
+		if cell := q.smallCell(rec, members, uint64(rule.MinCohort)); cell != nil {
+			return failure.Wrap(*cell, failure.ErrNoResult)
+		}
+	}
 	return failure.Wrap(q.overlapOf(ctx, rec, earlier, first), failure.ErrNoResult)
 }
 

@@ -13,8 +13,8 @@ import (
 // pooledUse is what an audited pooled result takes from a comparison of groups.
 const pooledUse = "the time of this result for --stat patients"
 
-// predictUse sets what a query would use up, and which cohorts it would exclude. It returns the refusal of the
-// statistic patients if that is certain. If the verdict is known, a verifier has found no result in the way.
+// predictUse sets what a query would use up, and which cohorts it would exclude. It returns the refusal
+// for an overlap if that is certain. If the verdict is known, a verifier has found no result in the way.
 func (q *Querier) predictUse(f *Forecast) error {
 	p := f.planned
 	rec, isKnown := p.record, f.Unknown == ""
@@ -32,17 +32,18 @@ func (q *Querier) predictUse(f *Forecast) error {
 			f.Warnings = append(f.Warnings, x.Text)
 		}
 	}
+	needsAll := p.plan.Minimum >= uint64(len(p.plan.Patients))
+	if cell := q.smallCell(rec, p.plan.Patients, p.plan.Apart); cell != nil && needsAll && !isKnown && failure.RequiresAll(rec) {
+		return failure.Wrap(*cell, failure.ErrNoResult)
+	}
 	if f.UsesUp = pooledUse; !fsm.CountsPatients(rec) {
 		return nil
 	}
-	whom, needsAll := "up to ", p.plan.Minimum >= uint64(len(p.plan.Patients))
+	whom := "up to "
 	if needsAll {
 		whom = "these "
 	}
 	f.UsesUp = report.DescribeUse(whom+report.CountPatients(len(p.plan.Patients))) + "; their recordings outside this window can never be added"
-	if cell := q.smallCell(rec, p.plan.Patients, p.plan.Apart); cell != nil && needsAll && !isKnown {
-		return failure.Wrap(*cell, failure.ErrNoResult)
-	}
 	hasAnotherWindow := func(r *fsm.Query) bool {
 		return fsm.CountsPatients(r.Record) && !r.Proven() && r.Record.Window() != rec.Window()
 	}

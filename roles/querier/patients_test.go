@@ -226,6 +226,15 @@ func TestAMemberWithoutDataNamesTheCommandThatWorks(t *testing.T) {
 	}
 }
 
+func TestAPooledRefusalNamesTheSmallCell(t *testing.T) {
+	withAndWithoutProofs(t, func(t *testing.T, r *research) {
+		id := shortID(r.mustRun(t, bare(stat.Mean, "most")).Query.ID)
+		r.refuses(t, bare(stat.Mean, "study"), "overlaps query "+id, "in a cell: 1,")
+		_, err := r.dryRun(t, bare(stat.Mean, "study"))
+		checkError(t, err, cli.Refused, "overlaps query "+id, "in a cell: 1,")
+	})
+}
+
 func TestAWithdrawalAfterAResultLeavesNoCommand(t *testing.T) {
 	for _, s := range []stat.Statistic{stat.Patients, stat.Mean} {
 		r := newResearch(t, fsmtest.Options{}, researchRule)

@@ -41,6 +41,7 @@ func (q *Querier) nextWindowEnd(rec *record.Query) time.Time {
 // smallCell returns the refusal that a result of rec about some patients would meet, because it would form a cell
 // of fewer than k with the earlier results about the same recordings. It returns nil if it would not.
 func (q *Querier) smallCell(rec *record.Query, patients []record.Pseudonym, k uint64) (refusal *failure.UsedUp) {
+	isWhole := unixTime(rec.From).Before(q.Created.Add(-fsm.MaxSampleAge)) // as a study's window, whose end does not matter
 	cellOf := map[record.Pseudonym]string{}
 	for _, p := range patients {
 		cellOf[p] = "new"
@@ -48,7 +49,7 @@ func (q *Querier) smallCell(rec *record.Query, patients []record.Pseudonym, k ui
 	q.Ledger.View(func(s *fsm.State) {
 		for _, earlier := range s.ReleasedQueries(0) {
 			r := earlier.Record
-			isAlike := fsm.CountsPatients(r) == fsm.CountsPatients(rec) && (fsm.CountsPatients(r) || r.From == rec.From)
+			isAlike := fsm.CountsPatients(r) == fsm.CountsPatients(rec) && (fsm.CountsPatients(r) || r.Window() == rec.Window() || isWhole && r.From == rec.From)
 			if !isAlike || len(sharedPatients(earlier, patients)) == 0 {
 				continue
 			}

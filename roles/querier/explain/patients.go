@@ -103,9 +103,9 @@ func usedUp(k failure.UsedUp) wording {
 	next := adviseOtherTime(earlier)
 	reason, typed := "", next
 	switch {
-	case !fsm.CountsPatients(k.Query):
+	case !fsm.CountsPatients(k.Query) && fsm.CountsPatients(earlier):
 		reason = fmt.Sprintf("%s has the statistic patients, and has used up this time of some of these patients for every other audited result", k.Whose)
-	case !fsm.CountsPatients(earlier):
+	case fsm.CountsPatients(k.Query) && !fsm.CountsPatients(earlier):
 		reason = fmt.Sprintf("%s (%s) contains some of this time, and the statistic patients shares its time with no other audited result", k.Whose, earlier.Statistic)
 	default:
 		reason = fmt.Sprintf("%s %s", k.Whose, cmp.Or(k.Why, "has counted some of these patients with other recordings, or would leave too few in a cell"))

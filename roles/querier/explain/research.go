@@ -29,7 +29,8 @@ func lackingMembers(k failure.NoResult) (w wording, ok bool) {
 	case len(awaited) > 0:
 		w = incomplete(k, awaited)
 	case isShort:
-		w = tooFewCounted(failure.TooFewCounted{Patients: query.Participants(), Minimum: query.Minimum, Own: k.OwnMinimum, Missing: k.Missing, Cell: k.Cell, Flags: k.Flags})
+		w = tooFewCounted(failure.TooFewCounted{Patients: query.Participants(), Minimum: query.Minimum, Own: k.OwnMinimum, Missing: k.Missing,
+			IsFinal: k.OwnMinimum != nil && areGoneForGood(k), Cell: k.Cell, Flags: k.Flags})
 	default:
 		return w, false
 	}
@@ -51,6 +52,9 @@ func tooFewCounted(k failure.TooFewCounted) wording {
 		cause += "; not included: " + report.ListNames(k.Own.Absent)
 	}
 	next := "wait if a recording is still to come; otherwise "
+	if k.IsFinal {
+		next = ""
+	}
 	switch {
 	case len(k.CatchingUp) > 0:
 		next = "a gateway may still be importing, so look at statnet status and repeat the query when it is done"

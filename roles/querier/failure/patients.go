@@ -16,8 +16,8 @@ func RequiresAll(q *record.Query) bool { return fsm.CountsPatients(q) || q.Purpo
 // Flags are the flags of `statnet query`, each with its value and quoted for a shell, as in "--cohort af".
 type Flags []string
 
-// UsedUp is a query that disclosure control refuses beside an earlier result, if at least one of the two
-// has the statistic patients.
+// UsedUp is a query that disclosure control refuses beside an earlier result, because one of the two has the
+// statistic patients, or because their whole recordings form a small cell.
 type UsedUp struct {
 	refused
 	Query   *record.Query
@@ -50,6 +50,7 @@ type TooFewCounted struct {
 	Missing           []report.MissingPart
 	CatchingUp        []string  // warnings about the gateways that are proving their past
 	ByStays           bool      // the others have no stay that can be queried; otherwise they have no data
+	IsFinal           bool      // the others' recordings are erased or lost
 	IsForecast        bool      // no gateway was asked, so the others may still come
 	Ready             time.Time // from when a window can have the members who have joined after this one; zero if none has
 	Cell              *UsedUp   // what rules out a result of Patients; may be nil
