@@ -54,6 +54,8 @@ func tooFewCounted(k failure.TooFewCounted) wording {
 	next := "wait if a recording is still to come; otherwise "
 	if k.IsFinal {
 		next = ""
+	} else if k.IsForecast {
+		next = "wait if statnet status shows a gateway that is offline or importing, or if a recording is still to come; otherwise "
 	}
 	switch {
 	case len(k.CatchingUp) > 0:
