@@ -26,11 +26,16 @@ func omissionWarnings(q *fsm.Query, id func(record.Pseudonym) string) (warnings 
 			continue
 		}
 		a := answer.Record
-		var names []string
+		var names, replaced []string
 		for _, o := range a.Omissions {
-			if o.Cause == record.CauseNoBeats {
+			if o.Cause == record.CauseNoBeats && slices.Contains(a.AllPatients(), o.Patient) {
+				replaced = append(replaced, id(o.Patient))
+			} else if o.Cause == record.CauseNoBeats {
 				names = append(names, id(o.Patient))
 			}
+		}
+		if len(replaced) > 0 {
+			warnings = append(warnings, fmt.Sprintf("%s has replaced the earlier recordings of %s by a file, and the result has only that file", trimRole(path), report.ListNames(unique(replaced))))
 		}
 		omitted := len(unique(names))
 		if a.Omitted > 0 {

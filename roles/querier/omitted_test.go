@@ -108,3 +108,13 @@ func TestCommittedBeforeTheUpdate(t *testing.T) {
 		t.Errorf("with %d of %d leaves: %q, want no warning", q.Ledger.Size(), l.State.Size(), got)
 	}
 }
+
+func TestAReplacedRecordingIsNoOmittedPatient(t *testing.T) {
+	her := record.Pseudonym{1}
+	a := &record.Answer{Parts: []record.Part{{Patients: []record.Pseudonym{her}}}, Omissions: []record.Omission{{Patient: her, To: 300, Cause: record.CauseNoBeats}}}
+	q := &fsm.Query{Asked: []string{"gateway/gw-1"}, Answers: map[string]*fsm.Answer{"gateway/gw-1": {Decision: fsm.Accepted, Record: a}}}
+	got := omissionWarnings(q, func(record.Pseudonym) string { return "p-1" })
+	if len(got) != 1 || !strings.HasPrefix(got[0], "gw-1 has replaced the earlier recordings of p-1") {
+		t.Errorf("warnings: %q", got)
+	}
+}
