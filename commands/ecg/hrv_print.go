@@ -3,6 +3,7 @@ package ecg
 import (
 	"fmt"
 	"strconv"
+	"strings"
 
 	"statnet/internal/cli"
 	"statnet/stat"
@@ -44,7 +45,7 @@ func (r hrvResult) terminalRows(lead []string) cli.Rows {
 	add("Mean heart rate", d.MeanHR, 1, r.rateUnit())
 	rows.Add("Irregular rhythm", fmt.Sprintf("%d of %s of 128 intervals", c.Irregular, cli.Count(int(c.Windows), "window")))
 	rows.Add("Fast, slow beats", fmt.Sprintf("%d fast, %d slow", c.Tachycardia, c.Bradycardia))
-	rows.Add("Pauses", c.Pauses)
+	rows.Add("Pauses", strings.TrimSpace(fmt.Sprint(c.Pauses, " ", r.doubtPauses())))
 	rows.Add("", "")
 	if r.Unreliable != "" {
 		warn(r.Unreliable + ": the intervals do not describe this. `statnet ecg events` lists such events.")
@@ -68,6 +69,14 @@ func (r hrvResult) terminalRows(lead []string) cli.Rows {
 	rows.Add("intervals", intervals)
 	rows.Notes = []string{disclaimer}
 	return rows
+}
+
+// doubtPauses returns the words that follow the number of pauses, if no ECG can confirm them.
+func (r hrvResult) doubtPauses() string {
+	if r.From != "list" || r.Screening.Pauses == 0 {
+		return ""
+	}
+	return "(or missed beats)"
 }
 
 // floatOf returns the value of d, or nil if it is absent.
@@ -107,7 +116,7 @@ func (r hrvResult) exactRows() cli.Rows {
 	c := r.Screening
 	rows.Add("irregular windows", fmt.Sprintf("%d of %d", c.Irregular, c.Windows), "128 intervals")
 	rows.Add("fast / slow beats", fmt.Sprintf("%d / %d", c.Tachycardia, c.Bradycardia), "")
-	rows.Add("pauses", c.Pauses, "")
+	rows.Add("pauses", c.Pauses, r.doubtPauses())
 	if r.All != nil {
 		rows.Add("variance of all intervals", formatFigure(floatOf(r.All.Variance)), "ms^2")
 		rows.Add("RMSSD of all intervals", formatFigure(floatOf(r.All.RMSSD)), "ms")
