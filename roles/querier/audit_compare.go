@@ -35,6 +35,9 @@ var (
 // syntheticPatients is exact only for a sum, because older releases counted otherwise.
 const syntheticPatients = "providers/synthetic_patients"
 
+// intervals is absent from the results of 0.11. It is not exact, because processors may round its last digit differently.
+const intervals = "ci95"
+
 // kindOfMember returns a member's path with "*" for its patient.
 func kindOfMember(name string) string {
 	if strings.HasPrefix(name, "value/") {
@@ -64,7 +67,7 @@ func compareFigures(stated, computed figures, isTrend bool) (doubted []string, e
 		case kind == "value/*/missing" && computed[name] == "": // its reason is not compared, but this patient has data
 			doubted = append(doubted, path.Base(name))
 		case stated[name] == computed[name], slices.Contains(uncompared, kind), kind == cohortsOfPatient:
-		case stated[name] == "" && mayBeAbsent:
+		case stated[name] == "" && (mayBeAbsent || name == intervals):
 		case slices.Contains(exact, kind), kind == syntheticPatients && !isTrend:
 			cause := fmt.Errorf("result.json has %.400s, but the audit gives %.400s", cmp.Or(stated[name], "none"), cmp.Or(computed[name], "none"))
 			return nil, &receipt.Failure{Check: "result", Item: name, Err: cause}

@@ -435,6 +435,10 @@ func TestAnAuditorCatchesFalseFiguresOfPatients(t *testing.T) {
 		must.Equal(t, ok, true)
 		must.Equal(t, f.Item, "per_patient")
 	}
+	forged := *honest
+	forged.Result = regexp.MustCompile(`"low": [0-9.]+`).ReplaceAll(honest.Result, []byte(`"low": 7`))
+	lines, _ = signAndAudit(t, r.q, &forged)
+	must.Lacks(t, lines, "has the figures of")
 }
 
 func TestPatientsInPureBigeminyAreCounted(t *testing.T) {

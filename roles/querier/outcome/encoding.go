@@ -142,6 +142,10 @@ func (d *outcomeDecoder) correctOlder() (err error) {
 		d.Page.Handling = cli.IndividualLevel
 	}
 	report.RepairText(d.Page)
+	if d.query.Record.Statistic == string(stat.Patients) {
+		d.Sheet, err = report.AddIntervals(d.Page, d.Sheet)
+		return err
+	}
 	if d.FHIR, err = report.RecodeHeartRates(d.FHIR); err != nil || !d.addedEvents {
 		return err
 	}

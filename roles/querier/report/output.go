@@ -30,6 +30,10 @@ type Output struct {
 	Timing       map[string]int64 `json:"timing_ms"`
 	Subject
 
+	// [Print] derives the intervals from PerPatient, under the same keys. They stand apart from it, because an
+	// audit fails if that member differs, and the receipts of 0.11 lack them.
+	Intervals map[string]stat.Interval `json:"ci95,omitempty"`
+
 	WithoutAll    string `json:"-"` // see [Output.NoteWithoutAll]
 	PatientsOfAll string `json:"-"` // see [Output.NotePatientsOfAll]
 

@@ -2,6 +2,7 @@ package report
 
 import (
 	"encoding/json"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -57,7 +58,12 @@ func TestPatientsAsJSON(t *testing.T) {
 		must.Equal(t, string(got[name]), want)
 	}
 	must.Contains(t, string(got["per_patient"]), `"mean": 71.8`)
-	must.Contains(t, string(got["notes"]), "1 member of the cohort without data", "1 patient without an analysable epoch", "bigeminy", "has used up these 10 patients")
+	var intervals map[string]stat.Interval
+	must.OK(t, json.Unmarshal(got["ci95"], &intervals))
+	must.Equal(t, len(intervals), 6)
+	must.Equal(t, intervals["sdnn"], stat.Interval{Low: "58.363216", High: "189.036784"})
+	must.Equal(t, intervals["pauses"], stat.Interval{Low: "0.056682", High: "0.509838"})
+	must.Contains(t, string(got["notes"]), "1 member of the cohort (withdrawn, without a recording, or without an analysable epoch)", "1 patient without an analysable epoch", "bigeminy", "has used up these 10 patients")
 }
 
 func TestPatientsAsAPage(t *testing.T) {
@@ -65,14 +71,14 @@ func TestPatientsAsAPage(t *testing.T) {
 	page := in.Page()
 	must.Equal(t, page.Finding, nil)
 	must.Equal(t, len(page.Table.Rows), 0)
-	must.Equal(t, page.Figures[0], Figure{Name: "Heart rate", Value: "71.8", Unit: "/min", Detail: "SD 10.3, mean of 10 patients"})
-	must.Equal(t, page.Figures[4], Figure{Name: "Irregular rhythm", Value: "1", Unit: "of 9 patients"})
+	must.Equal(t, page.Figures[0], Figure{Name: "Heart rate", Value: "71.8", Unit: "/min", Detail: "95 % CI 64.4 to 79.2; SD 10.3; 10 patients"})
+	must.Equal(t, page.Figures[4], Figure{Name: "Irregular rhythm", Value: "1", Unit: "of 9 patients", Detail: "11.1 %; 95 % CI 2.0 to 43.5 %"})
 	must.Equal(t, len(page.Figures), 6)
 	must.Contains(t, page.Caution, "leaves out 1 member")
 	must.Lacks(t, page.Caution, "counts once")
 	in.Output.RecordedTime = "1 h 00 min per patient"
 	html := document(t, in.WriteHTML)
-	for _, want := range []string{`soft">Each patient counts once`, `"note soft">SD 10.3`, `soft">Recorded: 1 h 00 min`, `soft">This result has used up`} {
+	for _, want := range []string{`soft">Each patient counts once`, `"note soft">95 % CI 64.4`, `>123.7 (95 % CI 58.4 to 189.0)</text>`, `>Pauses or missed beats, %</text>`, `soft">Recorded: 1 h 00 min`, `soft">This result has used up`} {
 		if !strings.Contains(html, want) {
 			t.Errorf("the page lacks %s", want)
 		}
@@ -87,4 +93,24 @@ func TestTheCaveatsOfPatientsStandBesideItsCSV(t *testing.T) {
 	o.RecordedTime = "1 h 00 min per patient"
 	PrintBesideCSV(&beside, o)
 	must.Contains(t, beside.String(), "recorded: 1 h 00 min", "NO PROOFS: ", "without an analysable epoch", "bigeminy", "used up: these 10 patients")
+}
+
+func TestAStoredResultOfPatientsGetsItsIntervals(t *testing.T) {
+	for _, sums := range []stat.FigureSums{tenPatients, {Observed: 1, Rate: stat.FigureSum{Sum: 718, Squares: 718 * 718}}} {
+		in := patientsInput(t, sums)
+		in.Output.Cohort = "=a;=b"
+		want := document(t, in.WriteCSV)
+		for _, stored := range []string{regexp.MustCompile(`(,[^,\n]*){3}\n`).ReplaceAllString(want, "\n"), want} {
+			var page Page
+			sheet, err := AddIntervals(&page, []byte(stored))
+			must.OK(t, err)
+			must.Equal(t, string(sheet), want)
+			if stored == want {
+				must.Equal(t, page, Page{})
+				continue
+			}
+			must.Equal(t, page.Figures, in.Page().Figures)
+			must.Equal(t, page.Charts, in.Page().Charts)
+		}
+	}
 }

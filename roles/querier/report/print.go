@@ -16,6 +16,7 @@ func Print(w io.Writer, format cli.Format, o Output) error {
 	case format == cli.Table:
 		return cli.Print(w, format, nil, terminalRows(o))
 	case o.PerPatient != nil:
+		o.Intervals = intervalsOf(o.PerPatient)
 		return cli.Print(w, format, o, perPatientSheet(o))
 	case all == nil:
 		return cli.Print(w, format, o, exactRows(o))
