@@ -2,10 +2,12 @@ package querier
 
 import (
 	"testing"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/queriertest"
@@ -46,5 +48,36 @@ func TestARejectedAnswerIsNotCalledDeclined(t *testing.T) {
 		must.Contains(t, partial.Text, want)
 		must.Equal(t, partial.Missing[0].Reason, string(fsm.GatewayExcluded))
 		must.Equal(t, a.Incomplete, true)
+	}
+}
+
+func TestAPooledResultNamesTheQueryOfItsTrends(t *testing.T) {
+	const pooled = "{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [most], min_cohort: 10, purpose: research}"
+	trends := func(patients string) string {
+		return "{querier: dr-a, statistics: [course], signals: [rr], patients: [" + patients + "], min_cohort: 1, purpose: clinical}"
+	}
+	for name, tt := range map[string]struct{ rules, want []string }{
+		"no trends":           {},
+		"another patient":     {rules: []string{trends("p-0012")}},
+		"only its patients":   {[]string{trends(patientIDs(11))}, []string{""}},
+		"also other patients": {[]string{trends("p-0001, p-0002, p-0012")}, []string{" --patient p-0001,p-0002"}},
+		"two rules":           {[]string{trends("p-0001, p-0002"), trends("p-0003")}, []string{" --patient p-0001,p-0002", " --patient p-0003"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newResearch(t, fsmtest.Options{}, append(tt.rules, pooled)...)
+			ask := r.request(stat.Mean, "most", 1)
+			a := r.mustRun(t, ask)
+			commands := func(from time.Time) (all []string) {
+				for _, patients := range tt.want {
+					all = append(all, "statnet query --stat course"+patients+" --from "+from.UTC().Format(time.RFC3339)+" --to "+ask.To.UTC().Format(time.RFC3339))
+				}
+				return all
+			}
+			must.Equal(t, r.q.ReportInput(a).Output.TrendCommands, commands(ask.From))
+			a.Window.From -= 30 * day
+			must.Equal(t, r.q.trendCommands(a), commands(ask.To.Add(-7*24*time.Hour)))
+			r.q.Now = func() time.Time { return ask.From.Add(-time.Hour) } // the query would be refused
+			must.Equal(t, r.q.trendCommands(a), nil)
+		})
 	}
 }

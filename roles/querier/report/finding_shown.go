@@ -22,7 +22,7 @@ func withoutECG(title string) string {
 }
 
 // describeLimits returns the terminal's short form of the finding's text.
-func (r rhythmSummary) describeLimits(unjudged, mayQueryTrends bool) string {
+func (r rhythmSummary) describeLimits(unjudged bool) string {
 	doubt, pauses := r.limitation(), "pauses"
 	if unjudged || isAboutRecordedTime(doubt) { // the title or the row "recorded" has it
 		doubt = ""
@@ -33,9 +33,6 @@ func (r rhythmSummary) describeLimits(unjudged, mayQueryTrends bool) string {
 	blind := "sums cannot show VT, VF, asystole, " + pauses + ", short AF, slow or fast episodes or an ended signal"
 	if r.patients > 1 {
 		blind += ", and can mask one patient's finding"
-	}
-	if mayQueryTrends {
-		blind += ": use --stat course"
 	}
 	return joinSentences(doubt, r.describeGaps(), blind, notADiagnosis)
 }

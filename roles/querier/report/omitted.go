@@ -42,13 +42,15 @@ func (m *Omitted) Text() string {
 	return "Another rule of the policy names them, and a query must fit one rule."
 }
 
-// AddFlag appends a flag and its quoted value to each command. m may be nil.
-func (m *Omitted) AddFlag(flag string) {
-	if m == nil {
-		return
+// AddFlag appends a flag and its quoted value to each command that a result advises.
+func (o *Output) AddFlag(flag string) {
+	for i := range o.TrendCommands {
+		o.TrendCommands[i] += " " + flag
 	}
-	for i := range m.Commands {
-		m.Commands[i] += " " + flag
+	if o.Omitted != nil {
+		for i := range o.Omitted.Commands {
+			o.Omitted.Commands[i] += " " + flag
+		}
 	}
 }
 

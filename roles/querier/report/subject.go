@@ -18,6 +18,8 @@ type Subject struct {
 
 	LaterMembers   string `json:"-"` // see [Output.NoteLaterMembers]
 	MayQueryTrends bool   `json:"-"` // the result has sums, and the policy grants the trend of one of its patients
+
+	TrendCommands []string `json:"-"` // that query those trends
 }
 
 // isOnePatient reports whether the query is about one patient, or the result holds one of those whom it names.

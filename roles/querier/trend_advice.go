@@ -1,0 +1,38 @@
+package querier
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/stat"
+)
+
+// trendCommands returns the commands that query the trends of a pooled result's present patients over its window, as far
+// as the policy allows. A query must fit one rule, so each rule needs one. A trend has at most the window's last week.
+func (q *Querier) trendCommands(a *Result) (commands []string) {
+	isAbsent := func(p string) bool { return !slices.Contains(a.Query.Patients, record.PseudonymOf(q.Cluster.Name, p)) }
+	groups := DividePatients(q.Cluster, q.ID, false)
+	for _, g := range groups {
+		from := max(a.Window.From, a.Window.To-stat.MaxCourse*record.WindowGrain)
+		ask := Request{Spec: g.Spec, Patients: slices.DeleteFunc(slices.Clone(g.Patients), isAbsent), From: time.Unix(from, 0), To: time.Unix(a.Window.To, 0)}
+		if len(ask.Patients) == 0 {
+			continue
+		}
+		if _, err := q.newDraft(ask, q.anyServer()); err != nil {
+			continue
+		}
+		command := "statnet query --stat course"
+		if isDefault := len(groups) == 1 && len(ask.Patients) == len(g.Patients); !isDefault {
+			command += " --patient " + strings.Join(ask.Patients, ",")
+		}
+		commands = append(commands, command+" "+windowFlags(ask.From, ask.To))
+	}
+	return commands
+}
+
+func windowFlags(from, to time.Time) string {
+	return fmt.Sprintf("--from %s --to %s", from.UTC().Format(time.RFC3339), to.UTC().Format(time.RFC3339))
+}
