@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -60,8 +61,8 @@ func TestAPooledResultNamesTheQueryOfItsTrends(t *testing.T) {
 		"no trends":           {},
 		"another patient":     {rules: []string{trends("p-0012")}},
 		"only its patients":   {[]string{trends(patientIDs(11))}, []string{""}},
-		"also other patients": {[]string{trends("p-0001, p-0002, p-0012")}, []string{" --patient p-0001,p-0002"}},
-		"two rules":           {[]string{trends("p-0001, p-0002"), trends("p-0003")}, []string{" --patient p-0001,p-0002", " --patient p-0003"}},
+		"also other patients": {[]string{trends("p-0001, p-0012")}, []string{" --patient p-0001"}},
+		"two rules":           {[]string{trends(patientIDs(10)), trends("p-0011")}, []string{" --patient " + strings.ReplaceAll(patientIDs(10), " ", ""), " --patient p-0011"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newResearch(t, fsmtest.Options{}, append(tt.rules, pooled)...)
@@ -76,8 +77,19 @@ func TestAPooledResultNamesTheQueryOfItsTrends(t *testing.T) {
 			must.Equal(t, r.q.ReportInput(a).Output.TrendCommands, commands(ask.From))
 			a.Window.From -= 30 * day
 			must.Equal(t, r.q.trendCommands(a), commands(ask.To.Add(-7*24*time.Hour)))
-			r.q.Now = func() time.Time { return ask.From.Add(-time.Hour) } // the query would be refused
+			a.Window.To, a.Window.From = a.Window.To-200*day, a.Window.From-200*day // too old for a trend
 			must.Equal(t, r.q.trendCommands(a), nil)
 		})
 	}
+}
+
+func TestOnlyAWindowOfAWholeStudyIsNotShown(t *testing.T) {
+	r := newResearch(t, fsmtest.Options{}, researchRule)
+	ask := r.request(stat.Mean, "study", 1)
+	must.Equal(t, r.q.output(r.mustRun(t, ask)).IsOfStudy, false)
+	ask.From = r.q.Created.Add(-8 * 24 * time.Hour)
+	a := r.mustRun(t, ask)
+	must.Equal(t, r.q.output(a).IsOfStudy, true)
+	a.Query.Record.Purpose = "clinical"
+	must.Equal(t, r.q.isOfStudy(a), false)
 }

@@ -40,6 +40,7 @@ type Output struct {
 	UsedUp       string `json:"-"` // see [Output.NotePerPatient]
 	RecordedTime string `json:"-"` // see [DescribeRecordedTimes]
 
+	IsOfStudy       bool `json:"-"` // the window merely encloses a study's files, so its length and coverage mean nothing
 	MayOmitBigeminy bool `json:"-"` // a patient or a stay that the result lacks may have been recorded
 
 	// What the user has typed is not in the JSON, except that the finding of a trend repeats Cut.

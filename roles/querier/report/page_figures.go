@@ -50,7 +50,7 @@ func (r *Page) setNumbers(o Output) {
 		}
 		r.addBeats(o, fields)
 	}
-	switch s := recordedPercent(o.Coverage); {
+	switch s := recordedPercent(o); {
 	case s == "":
 	case allFigures(o) != nil: // the row is full
 		r.Table.add("Recorded", s, "% of time")

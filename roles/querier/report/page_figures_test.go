@@ -1,9 +1,11 @@
 package report
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"statnet/internal/cli"
 	"statnet/roles/querier/report/chart"
@@ -153,5 +155,23 @@ func TestASuppressedBinDoesNotLookEmpty(t *testing.T) {
 		o.Value.Object = stat.HistogramValue{Bins: []stat.HistogramBin{{From: "700", To: "800", Count: stat.Cell{Count: 50}}, {From: "800", To: "900", Count: count}}}
 		must.ContainsIf(t, string(chartsOf(o)[0]), `class="night"`, want)
 		must.ContainsIf(t, string(chartsOf(o)[0]), "suppressed", want)
+	}
+}
+
+func TestTheWindowOfAStudyIsNoFault(t *testing.T) {
+	for _, isOfStudy := range []bool{false, true} {
+		in := inputOf(t, stat.Spec{Statistic: stat.Arrhythmia, Signal: stat.RR})
+		o := &in.Output
+		o.IsOfStudy, o.Window.From = isOfStudy, o.Window.To.Add(-7*24*time.Hour)
+		o.Coverage.ExpectedSeconds *= 7 * 24
+		o.AddFinding()
+		terminal, page := printedAs(t, cli.Table, *o), in.Page()
+		must.ContainsIf(t, terminal, "% of the window", !isOfStudy)
+		must.Contains(t, terminal, " per patient\n")
+		must.ContainsIf(t, o.Finding.Title+o.Finding.Text, "of 168 h", !isOfStudy)
+		must.ContainsIf(t, page.Title, ",", !isOfStudy)
+		must.ContainsIf(t, page.When, "Nov 2026", !isOfStudy)
+		must.ContainsIf(t, fmt.Sprint(page.Origin), "Nov 2026", isOfStudy)
+		must.ContainsIf(t, fmt.Sprint(page.Figures, page.Table), "Recorded", !isOfStudy)
 	}
 }

@@ -32,6 +32,9 @@ func (in Input) title() string {
 	default:
 		title += " of " + in.Output.Cohort
 	}
+	if in.Output.IsOfStudy {
+		return title
+	}
 	return title + ", " + formatLength(in.Output.Window.Length())
 }
 
