@@ -9,7 +9,6 @@ import (
 
 	"statnet/config"
 	"statnet/roles/querier"
-	"statnet/roles/querier/explain"
 )
 
 // The parsers accept any letter case and spacing, units in words, and local dates. They refuse
@@ -100,9 +99,6 @@ type Form struct{ Statistic, Signal, Window, From, To, Cohort, Patient string }
 
 // Ask parses the fields as `statnet query` parses its flags, with the same errors.
 func (f Form) Ask(now time.Time) (querier.Request, error) {
-	if parseStatistic(f.Statistic) == config.PerPatient { // a click must not use up a cohort
-		return querier.Request{}, explain.Usagef("%s: only the command statnet query offers it", explain.Arg{Name: "stat", Value: config.PerPatient})
-	}
 	typed := &flags{stat: f.Statistic, signal: f.Signal, window: f.Window, from: f.From, to: f.To, cohort: cohortFlag{f.Cohort}, timeout: defaultTimeout}
 	if f.Patient != "" {
 		typed.patients = []string{f.Patient}

@@ -29,8 +29,6 @@ func TestPatientsIsRefusedBeforeItCanUseUpACohort(t *testing.T) {
 		_, err := f.parse(now)
 		queriertest.CheckError(t, err, cli.Usage, want)
 	}
-	_, err = Form{Statistic: "patients", Signal: "rr", Window: "24h", Cohort: "study"}.Ask(now)
-	queriertest.CheckError(t, err, cli.Usage, "only the command statnet query")
 }
 
 func TestADryRunPrintsWhatItWouldUseUp(t *testing.T) {
