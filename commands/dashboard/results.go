@@ -155,7 +155,7 @@ func listedPage(s outcome.Stored) *report.Page {
 	if p == nil {
 		return nil
 	}
-	out := &report.Page{Whom: p.Whom, Partial: p.Partial, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures, Caution: p.Caution}
+	out := &report.Page{Whom: p.Whom, Partial: p.Partial, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures, Caution: p.Caution, IsOfStudy: p.IsOfStudy}
 	if s.Courses == nil {
 		return out
 	}

@@ -163,11 +163,19 @@ func (d *workspace) enqueue(t *task) bool {
 	}
 }
 
-// preview predicts the verdict on a query. It uses a querier of its own, because the workspace's may be
-// busy.
+// previewTimeout bounds the wait for the forecast of a query that is not final.
+const previewTimeout = 3 * time.Second
+
+// preview predicts the verdict on a query, and what a final one would use up. It uses a querier of its own,
+// because the workspace's may be busy.
 func (d *workspace) preview(ctx context.Context, ask querier.Request) (*querier.Forecast, error) {
 	q := querier.New(d.node, d.ledger)
-	q.Verifiers = d.querier.Verifiers
+	q.Verifiers, q.Followed = d.querier.Verifiers, true
+	if isFinal(ask) {
+		return q.DryRun(ctx, ask, false)
+	}
+	ctx, cancel := context.WithTimeout(ctx, previewTimeout)
+	defer cancel()
 	return q.Preview(ctx, ask)
 }
 

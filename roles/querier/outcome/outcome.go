@@ -36,6 +36,9 @@ type Stored struct {
 // HasExports reports whether the outcome is a result that can be written as CSV and FHIR.
 func (s Stored) HasExports() bool { return s.FHIR != nil || s.Bundle != nil }
 
+// HasCSV reports whether the outcome can be written as CSV. The statistic patients has no FHIR bundle.
+func (s Stored) HasCSV() bool { return s.Sheet != nil || s.HasExports() }
+
 // WriteCSV writes the result as a spreadsheet.
 func (s Stored) WriteCSV(w io.Writer) error {
 	if s.Sheet == nil {

@@ -1,0 +1,77 @@
+//go:build e2e
+
+package browser
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// startStudy runs a study of eleven lists of intervals, three of which have a pause, and returns its folder.
+func startStudy(t *testing.T) string {
+	dir, random := t.TempDir(), rand.New(rand.NewPCG(1, 2))
+	var patients, patches []string
+	for i := range 11 {
+		list := []string{"rr_ms"}
+		for range 1200 {
+			list = append(list, fmt.Sprintf("%.0f", float64(650+30*i)+float64(15+3*i)*random.NormFloat64()))
+		}
+		if i < 3 {
+			list[600] = "3500"
+		}
+		id := fmt.Sprint("p", i)
+		testkit.Write(t, filepath.Join(dir, id+".txt"), strings.Join(list, "\n")+"\n")
+		patients, patches = append(patients, id), append(patches, fmt.Sprintf("{id: f%d, patient: %s, source: {kind: rr, file: %[2]s.txt}}", i, id))
+	}
+	file := testkit.Write(t, filepath.Join(dir, "study.yaml"), fmt.Sprintf(`version: 1
+name: study.example
+host: 127.0.0.1
+proofs: manual
+queriers: [{id: res}]
+gateways: [{id: gw-1, patches: [%s]}]
+cohorts: [{id: af, patients: [%s]}]
+policy: [{querier: res, statistics: [patients], signals: [rr], cohorts: [af], min_cohort: 10, purpose: research}]
+`, strings.Join(patches, ", "), strings.Join(patients, ", ")))
+	dir = filepath.Join(dir, "study")
+	runUp(t, "have caught up", "-f", file, "--dir", dir, "--base-port", "17800")
+	return dir
+}
+
+// TestAResearcherQueriesACohort follows a query without a window from its confirmation to its CSV.
+func TestAResearcherQueriesACohort(t *testing.T) {
+	b := signIn(t, startStudy(t), "res", "")
+	b.open("/ask")
+	b.shows(".say", "of af, over their whole recordings")
+	b.tick("details.or summary")
+	b.look("study-ask")
+
+	b.press("form.two .btn")
+	b.do("reload", chromedp.Reload())
+	b.shows("[role=alert]", "Cohort af has 11 patients.*Uses up: these 11 patients")
+	b.look("study-confirm")
+	other := b.another()
+	other.open("/answers")
+	must.Contains(t, other.text("main"), "You have not run a query")
+
+	b.press("[role=alert] .btn")
+	b.answered()
+	b.shows("h1", "^Heart rhythm of af$")
+	b.shows(".figures", "Pauses or missed beats.*3.*of 11 patients.*95 % CI 9.7 to 56.6 %")
+	must.Equal(t, get(b.tab, "count the estimates", chromedp.Evaluate[int](`document.querySelectorAll("svg.wide .dot").length`)), 6)
+	b.look("study-result")
+	b.printed("study-result", 1)
+	sheet := get(b.tab, "save the CSV", chromedp.Evaluate[string](`fetch(document.querySelector("a[href$='.csv']").href).then(r => r.text())`, chromedp.EvalAwaitPromise))
+	must.Contains(t, sheet, "af,pauses,patients,11,,,3,11,", ",0.272727,0.097461,0.565645\n")
+
+	b.open("/answers")
+	b.shows("tbody tr", "af, whole recordings")
+	b.look("study-answers")
+}
