@@ -5,7 +5,8 @@
 #
 #   statnet up -f study.yaml --dir study              # hospital a, which prints the tokens
 #   statnet enroll TOKEN -f study.yaml --dir study    # hospitals b and c
-#   statnet enroll TOKEN -f study.yaml                # the researcher
+#   statnet enroll TOKEN -f study.yaml                # the researcher, who then runs:
+#   statnet query --stat patients --cohort af --config res/node.yaml
 version: 1
 name: study.example
 proofs: auto # the servers and verifiers create the keys for the proofs when they first run
@@ -37,12 +38,12 @@ queriers:
   - {id: res} # without a host, she has a machine of her own
 
 # Each hospital needs only its own recordings. A path is relative to this file, and "kind: wfdb"
-# also reads EDF files, tables of ECG samples and lists of RR intervals.
+# also reads EDF files, tables of ECG samples and lists of RR intervals. "start" is optional, and is the true time.
 gateways:
   - id: gw-a
     host: a.example
     patches:
-      - {id: file-1, patient: a1, source: {kind: wfdb, file: recordings/a1.txt}}
+      - {id: file-1, patient: a1, source: {kind: wfdb, file: recordings/a1.txt, start: 2023-05-17T09:30:00+02:00}}
       - {id: file-2, patient: a2, source: {kind: wfdb, file: recordings/a2.txt}}
       - {id: file-3, patient: a3, source: {kind: wfdb, file: recordings/a3.txt}}
       - {id: file-4, patient: a4, source: {kind: wfdb, file: recordings/a4.txt}}
@@ -66,9 +67,8 @@ cohorts: # a cohort for research needs at least ten patients, over all hospitals
 
 policy: # a query that no rule permits is refused
   - querier: res
-    # A result of these uses up the files for --stat patients. To compare groups, grant only [patients].
-    statistics: [summary, variance, arrhythmia]
-    signals: [rr, hr]
+    statistics: [patients] # means and shares across patients, with their 95 % intervals
+    signals: [rr]
     cohorts: [af]
     min_cohort: 10
     purpose: research

@@ -18,6 +18,7 @@ import (
 	"syscall"
 	"testing"
 
+	"statnet/ecg/screen"
 	"statnet/test/harness"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -139,16 +140,16 @@ func (p *party) filesWith(text string) map[string]string {
 	return found
 }
 
-// record writes about ten minutes of a patient's RR intervals, and returns the sums that `ecg hrv` finds in them.
-func (p *party) record(patient string, random *rand.Rand) map[string]int64 {
+// record writes about a quarter of an hour of a patient's RR intervals, and returns the SDNN that `ecg hrv` finds in them.
+func (p *party) record(patient string, random *rand.Rand) float64 {
 	list, mean := []string{"rr_ms"}, 650+300*random.Float64()
-	for range 700 {
+	for range 1200 {
 		list = append(list, fmt.Sprintf("%.0f", mean+40*random.NormFloat64()))
 	}
 	must.OK(p.t, os.MkdirAll(filepath.Join(p.dir, "recordings"), 0o700))
 	file := testkit.Write(p.t, filepath.Join(p.dir, "recordings", patient+".txt"), strings.Join(list, "\n")+"\n")
 	out, _ := harness.Succeeds(p.t, "ecg", "hrv", file, "--output", "json")
-	return harness.Decode[struct{ Sums map[string]int64 }](p.t, out).Sums
+	return *harness.Decode[struct{ Statistics screen.Derived }](p.t, out).Statistics.SDNN
 }
 
 // outputsOfFounding returns the two blocks of output in the manual's section on founding.
@@ -161,7 +162,7 @@ func outputsOfFounding(t *testing.T) (tokens, question string) {
 }
 
 // TestThreeHospitalsFoundAStudy founds deploy/study.yaml without proofs, and compares the output with
-// docs/cluster.md. The printed query must give the sums of `ecg hrv`, also after a hospital and then the coordinator
+// docs/cluster.md. The printed query must give the SDNN of `ecg hrv`, also after a hospital and then the coordinator
 // have lost their disks. No private key may be on two machines, and no passphrase on any.
 func TestThreeHospitalsFoundAStudy(t *testing.T) {
 	t.Parallel()
@@ -172,12 +173,10 @@ func TestThreeHospitalsFoundAStudy(t *testing.T) {
 	}
 	must.OK(t, exec.CommandContext(t.Context(), "sh", "-ec", "ip link add hub type bridge; ip link set hub up").Run())
 	a, b, c, researcher := newParty(t, 1), newParty(t, 2), newParty(t, 3), newParty(t, 4)
-	want, random := map[string]int64{}, rand.New(rand.NewPCG(1, 2))
+	wantTenths, random := int64(0), rand.New(rand.NewPCG(1, 2))
 	for i, hospital := range []*party{a, b, c} {
 		for n := 1; n <= 4; n++ {
-			for name, sum := range hospital.record(fmt.Sprintf("%c%d", 'a'+i, n), random) {
-				want[name] += sum
-			}
+			wantTenths += int64(10 * hospital.record(fmt.Sprintf("%c%d", 'a'+i, n), random))
 		}
 	}
 
@@ -210,17 +209,13 @@ func TestThreeHospitalsFoundAStudy(t *testing.T) {
 	for _, p := range []*party{a, b, c} {
 		p.shows("ready:")
 	}
-	researcher.shows("statnet query --stat variance --min-cohort 12 --from … --to … --config res/node.yaml")
+	researcher.shows("statnet query --stat patients --cohort af --config res/node.yaml")
 	checkSums := func() {
 		got := researcher.result(queryPattern.FindString(researcher.screen.String()))
-		got.Of(t, 3, 12)
+		must.Equal(t, got.Gateways.Included, 3)
 		must.Equal(t, got.Partial, nil)
-		must.Equal(t, want["n"] > 12*600, true)
-		for sum, name := range map[string]string{"count": "n", "sum": "sum", "sum_squares": "sumsq"} {
-			if got := got.Sum(t, sum); got != want[name] {
-				t.Errorf("%s = %d, want %d", sum, got, want[name])
-			}
-		}
+		must.Equal(t, got.Sum(t, "analysable_patients"), 12)
+		must.Equal(t, got.Sum(t, "sum_patient_sdnn"), wantTenths)
 	}
 	checkSums()
 	spare := newParty(t, 5)
