@@ -15,6 +15,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/roles/gateway"
+	"statnet/roles/node"
 	"statnet/roles/node/filesource"
 	"statnet/roles/node/nodeconfig"
 )
@@ -22,7 +23,7 @@ import (
 // A study takes late and replaced recordings from the hospital's YAML file. That file may be older than node.yaml, which an
 // operator, an erasure and a restore change too. So a patch is applied only if the file has changed it and node.yaml has not.
 
-// appliedFile is the file of [applied] in a ward's folder.
+// appliedFile is the file of [applied] in a ward's folder, or in that of a gateway that is alone on its machine.
 const appliedFile = "patches.applied.json"
 
 // applied says what the YAML file and node.yaml had when they last agreed. Its JSON keys must not change.
@@ -41,24 +42,19 @@ func textOf(s config.Source) string {
 	return config.FormatPatches([]config.Patch{{ID: "patch", Patient: "patient", Source: s}})
 }
 
-// readApplied begins with the sources with which the cluster was created.
-func (w *ward) readApplied() (applied, error) {
-	a := applied{Sources: map[string]agreed{}}
+// firstSources returns the sources with which the cluster was created.
+func (w *ward) firstSources() (map[string]agreed, error) {
 	original, err := config.ReadWard(filepath.Join(w.dir, originalFile))
 	if err != nil {
-		return a, err
+		return nil, err
 	}
-	written := patchesOf(w.Ward)
+	sources, written := map[string]agreed{}, patchesOf(w.Ward)
 	for _, p := range patchesOf(original) {
 		if i := indexOf(written, p.Patient); i >= 0 {
-			a.Sources[p.Patient] = agreed{textOf(p.Source), textOf(written[i].Source)}
+			sources[p.Patient] = agreed{textOf(p.Source), textOf(written[i].Source)}
 		}
 	}
-	text, err := os.ReadFile(filepath.Join(w.dir, appliedFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		return a, nil
-	}
-	return a, cmp.Or(err, json.Unmarshal(text, &a))
+	return sources, nil
 }
 
 func patchesOf(w *config.Ward) (all []config.Patch) {
@@ -72,44 +68,86 @@ func indexOf(patches []config.Patch, patient string) int {
 	return slices.IndexFunc(patches, func(p config.Patch) bool { return p.Patient == patient })
 }
 
-// studyGateways returns the gateways in the folder that date and replace their recordings under a policy.
-func (w *ward) studyGateways(policy []config.Rule) []*config.Node {
-	return slices.DeleteFunc(nodeconfig.NodesIn(w.folder(""), config.RoleGateway), func(n *config.Node) bool {
-		return !w.isResearch || !filesource.IsStudy(policy, n.Patches)
+// studyGateways returns those of some gateways that date and replace their recordings under a policy.
+func studyGateways(policy []config.Rule, gateways ...*config.Node) []*config.Node {
+	return slices.DeleteFunc(gateways, func(n *config.Node) bool {
+		return !nodeconfig.IsResearchGateway(n.Dir) || !filesource.IsStudy(policy, n.Patches)
 	})
 }
 
 // applyEdits gives a study's gateways the patches of the named file, or else of the one that was named last. It only warns
-// of a fault, because a hospital that does not start halts the study.
-func (w *ward) applyEdits(named string, now *config.Cluster, c *console) {
-	file, gateways := cmp.Or(named, nodeconfig.RememberedFile(w.dir)), w.studyGateways(now.Policy)
-	if file == "" || len(gateways) == 0 || disk.SameFile(file, filepath.Join(w.dir, originalFile)) {
+// of a fault, because a hospital that does not start halts the study. Any other research cluster refuses an edit.
+func (w *ward) applyEdits(named string, now *config.Cluster, c *console) error {
+	gateways := studyGateways(now.Policy, nodeconfig.NodesIn(w.folder(""), config.RoleGateway)...)
+	switch {
+	case !w.isResearch:
+		return nil
+	case len(gateways) == 0 && named == "" && !w.IsFounding():
+		c.progress("the cluster starts as it was created, whatever its YAML file now says")
+		return nil
+	case len(gateways) == 0:
+		return w.compareFile(named, false, c)
+	}
+	file := cmp.Or(named, nodeconfig.RememberedFile(w.dir))
+	if err := w.compareFile(file, true, c); err != nil || file == "" || disk.SameFile(file, filepath.Join(w.dir, originalFile)) {
+		return err
+	}
+	first, err := w.firstSources()
+	if err == nil {
+		err = applyFile(file, w.dir, first, gateways, now, c)
+	}
+	warnOfUnapplied(err, file, "repeat "+nodeconfig.UpCommand(w.dir)+" -f "+cli.QuotePath(file), c)
+	return nil
+}
+
+// ApplyGatewayEdits is [ward.applyEdits] for a study's gateway that is alone on its machine, where up does not run.
+func ApplyGatewayEdits(n *node.Node) {
+	file, c := nodeconfig.RememberedFile(n.Config.Dir), &console{out: os.Stdout, err: os.Stderr}
+	if file == "" {
 		return
 	}
-	if named == "" {
-		_ = w.compareFile(file, true, c) // it refuses nothing in a study
+	ledger, err := n.Follower()
+	if err != nil {
+		return // the gateway reports that
 	}
-	if err := w.applyFile(file, gateways, now, c); err != nil {
-		c.warn("the gateways keep their patches, because those of %s cannot be applied:\n  %s\n  Correct that, and repeat %s -f %[1]s",
-			cli.QuotePath(file), strings.ReplaceAll(err.Error(), "\n", "\n  "), nodeconfig.UpCommand(w.dir))
+	defer ledger.Close()
+	now, first := (&roster{ledger: ledger}).cluster(), map[string]agreed{}
+	for _, p := range n.Config.Patches {
+		first[p.Patient] = agreed{Written: textOf(p.Source)}
+	}
+	err = applyFile(file, n.Config.Dir, first, studyGateways(now.Policy, n.Config), now, c)
+	warnOfUnapplied(err, file, "start the gateway again", c)
+}
+
+func warnOfUnapplied(err error, file, next string, c *console) {
+	if err != nil {
+		c.warn("the gateways keep their patches, because those of %s cannot be applied:\n  %s\n  Correct that, and %s",
+			cli.QuotePath(file), strings.ReplaceAll(err.Error(), "\n", "\n  "), next)
 	}
 }
 
-func (w *ward) applyFile(file string, gateways []*config.Node, now *config.Cluster, c *console) error {
+// applyFile applies a file to some gateways. first stands for the sources that the [appliedFile] in dir lacks.
+func applyFile(file, dir string, first map[string]agreed, gateways []*config.Node, now *config.Cluster, c *console) error {
 	described, err := config.ReadWard(file)
 	info, errStat := os.Stat(file)
-	base, errBase := w.readApplied()
+	base := applied{Sources: first}
+	text, errBase := os.ReadFile(filepath.Join(dir, appliedFile))
+	if errBase == nil {
+		errBase = json.Unmarshal(text, &base)
+	} else if errors.Is(errBase, fs.ErrNotExist) {
+		errBase = nil
+	}
 	if err := cmp.Or(err, errStat, errBase); err != nil {
 		return err
 	}
-	if described.Name != w.Name {
-		return errors.New("it describes " + described.Name + ", and not " + w.Name)
+	if described.Name != now.Name {
+		return errors.New("it describes " + described.Name + ", and not " + now.Name)
 	}
 	described.Gateways = slices.DeleteFunc(described.Gateways, func(g config.WardGateway) bool {
 		return !slices.ContainsFunc(gateways, func(n *config.Node) bool { return n.ID == g.ID })
 	})
 	files := filesource.NewCluster{Ward: described, File: file}
-	if err := cmp.Or(nodeconfig.RememberFile(w.dir, file), files.CheckCopies()); err != nil {
+	if err := cmp.Or(nodeconfig.RememberFile(dir, file), files.CheckCopies()); err != nil {
 		return err
 	}
 	for _, g := range described.Gateways {
@@ -124,7 +162,7 @@ func (w *ward) applyFile(file string, gateways []*config.Node, now *config.Clust
 		}
 		m.report(n, c)
 		text, err := json.Marshal(base)
-		if err := cmp.Or(err, disk.WriteFile(filepath.Join(w.dir, appliedFile), text)); err != nil {
+		if err := cmp.Or(err, disk.WriteFile(filepath.Join(dir, appliedFile), text)); err != nil {
 			return err
 		}
 	}

@@ -8,23 +8,33 @@ import (
 	"time"
 
 	"statnet/config"
+	"statnet/roles/node"
 	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
-// restart does what up does to an existing ward before it starts the nodes, and returns what it says.
-func restart(t *testing.T, o options) string {
+// openAndApply does what up does to an existing ward before it starts the nodes, and returns what it says.
+func openAndApply(t *testing.T, o options) (string, error) {
 	t.Helper()
 	w, said, err := open(t, o)
-	must.OK(t, err)
+	if err != nil {
+		return said, err
+	}
 	r, err := openRoster(w)
 	must.OK(t, err)
 	defer r.close()
 	var more strings.Builder
-	w.applyEdits(o.file, r.cluster(), &console{out: &more, err: &more})
-	return said + more.String()
+	err = w.applyEdits(o.file, r.cluster(), &console{out: &more, err: &more})
+	return said + more.String(), err
+}
+
+func restart(t *testing.T, o options) string {
+	t.Helper()
+	said, err := openAndApply(t, o)
+	must.OK(t, err)
+	return said
 }
 
 // editedStudy is a study whose gateway lists the patients a, b and c, and has the files of the first two.
@@ -91,6 +101,40 @@ func TestAStudyTakesLateAndReplacedFiles(t *testing.T) {
 	s.edit(file, "[{id: res}]", "[{id: res}, {id: other}]")
 	s.expect("a a.txt 0001, b b.txt 0001, c c.txt 2024", "the patches of a are taken", "in more than its patches")
 	must.Contains(t, string(testkit.Read(t, s.settings)), "# my note")
+}
+
+func TestALoneGatewayTakesTheEditsOfItsFile(t *testing.T) {
+	s := newEditedStudy(t)
+	dir := filepath.Dir(s.settings)
+	must.OK(t, os.Remove(filepath.Join(dir, "..", nodeconfig.ResearchMark)))
+	start := func() string {
+		n, err := node.OpenFile(s.settings)
+		must.OK(t, err)
+		defer n.Close()
+		ApplyGatewayEdits(n)
+		return string(testkit.Read(t, s.settings))
+	}
+	s.edit(s.o.file, "a.txt", "new.txt")
+	must.Lacks(t, start(), "new.txt")
+	must.OK(t, nodeconfig.RememberFile(dir, s.o.file))
+	must.Contains(t, start(), "new.txt", "2019-03-14")
+	s.edit(s.o.file, patchOfB, patchOfB+", {id: f3, patient: c, source: {kind: rr, file: c.txt}}")
+	must.Contains(t, start(), "new.txt", "c.txt")
+}
+
+func TestAResearchRuleThatIsGrantedLaterMakesAStudy(t *testing.T) {
+	o := options{dir: t.TempDir(), file: studyFile(t, undatedList)}
+	w, _, err := open(t, o)
+	must.OK(t, err)
+	r, err := openRoster(w)
+	must.OK(t, err)
+	defer r.close()
+	testkit.Write(t, o.file, strings.Replace(string(testkit.Read(t, o.file)), "rr.txt", "new.txt", 1))
+	now := *r.cluster()
+	must.Equal(t, w.applyEdits(o.file, &now, quiet()) != nil, true)
+	now.Policy = []config.Rule{{Purpose: "research"}}
+	must.OK(t, w.applyEdits(o.file, &now, quiet()))
+	must.Contains(t, string(testkit.Read(t, w.file("gw-1"))), "new.txt")
 }
 
 func TestAFaultyFileChangesNoPatchAndStopsNoNode(t *testing.T) {

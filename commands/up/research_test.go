@@ -64,18 +64,19 @@ func TestAnEditedFileIsNeverIgnoredSilently(t *testing.T) {
 		must.OK(t, err)
 		text := string(testkit.Read(t, o.file))
 		for edit, wants := range map[string][]string{
-			"queriers: [{id: dr-b}]\n": {"differs from", "a new --dir", "patient admit", "policy grant"},
+			"queriers: [{id: dr-b}]\n": {"differs from", "patient admit", "policy grant"},
 			"queriesr: []\n":           {"queriesr"},
 		} {
 			testkit.Write(t, o.file, text+edit)
-			_, _, err = open(t, o)
+			_, err = openAndApply(t, o)
 			var said strings.Builder
 			must.Equal(t, cli.Report(&said, err), cli.Usage)
 			for _, want := range wants {
 				must.Contains(t, said.String(), want)
 			}
+			must.ContainsIf(t, said.String(), "a new --dir", patch != undatedList && len(wants) > 1)
 		}
-		_, said, err := open(t, options{dir: o.dir, file: filepath.Join(o.dir, originalFile)})
+		said, err := openAndApply(t, options{dir: o.dir, file: filepath.Join(o.dir, originalFile)})
 		must.OK(t, err)
 		must.Contains(t, said, "every edit but a new host is ignored")
 	}

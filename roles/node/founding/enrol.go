@@ -58,6 +58,8 @@ func (f *Founder) warnOfNoEdit() {
 	for _, g := range f.Plan.Ward.Gateways {
 		switch {
 		case !f.Machine.has(g.ID):
+		case !f.Machine.HasWardFolder() && nodeconfig.IsResearchGateway(f.Dir):
+			line += "; " + g.ID + " takes its patches from " + nodeconfig.RememberedFile(f.Dir) + " at each start"
 		case f.Machine.HasWardFolder() && filesource.IsStudy(f.Plan.Ward.Policy, g.Patches):
 			line += "; " + nodeconfig.UpCommand(f.Dir) + " -f " + f.Plan.File + " applies the patches of " + g.ID
 		default:

@@ -46,9 +46,9 @@ func (s Service) unit() string {
 const ResearchMark = "local-gateways.txt"
 
 // IsResearchGateway reports whether a folder of a research cluster holds a gateway without Bluetooth,
-// which statnet up runs. An invalid node.yaml counts as one, so that the gateway reports the fault.
+// which statnet up runs unless it has a [PathFile]. An invalid node.yaml counts as one, so that the gateway reports the fault.
 func IsResearchGateway(dir string) bool {
-	if _, err := os.Stat(filepath.Join(dir, "..", ResearchMark)); err != nil {
+	if _, err := os.Stat(filepath.Join(dir, "..", ResearchMark)); err != nil && RememberedFile(dir) == "" {
 		return false
 	}
 	n, err := config.ReadNode(filepath.Join(dir, "node.yaml"))
