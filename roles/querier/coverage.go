@@ -90,10 +90,11 @@ func secondsOf(spans []record.Span) (n uint64) {
 }
 
 // parts returns the missing parts for a reader, in no order.
-func (c coverage) parts() (out []report.MissingPart) {
+func (c coverage) parts(isOfStudy bool) (out []report.MissingPart) {
 	for _, t := range c {
 		for _, m := range t.missing {
-			part := report.MissingPart{Patient: t.id, Gateway: trimRole(m.Gateway), From: unixTime(m.From), To: unixTime(m.To), Reason: string(m.Reason)}
+			part := report.MissingPart{Patient: t.id, Gateway: trimRole(m.Gateway), From: unixTime(m.From), To: unixTime(m.To), Reason: string(m.Reason),
+				IsOfStudy: isOfStudy}
 			switch m.Reason {
 			case unprovable:
 				part.Reason, part.Unprovable = string(fsm.NotCommitted), true
@@ -109,13 +110,13 @@ func (c coverage) parts() (out []report.MissingPart) {
 
 // shortfall describes what a result lacks, or returns nil if it lacks nothing. It makes no claim about
 // the remaining time, in which the patients need not have been recorded.
-func (c coverage) shortfall(suppressed *report.LeftOut) *report.Shortfall {
-	parts := c.parts()
+func (c coverage) shortfall(suppressed *report.LeftOut, isOfStudy bool) *report.Shortfall {
+	parts := c.parts(isOfStudy)
 	if len(parts) == 0 {
 		return nil
 	}
 	all := slices.Collect(maps.Values(c))
-	s := &report.Shortfall{Title: "Partial result: lacks " + describeLack(all) + "."}
+	s := &report.Shortfall{Title: "Partial result: lacks " + describeLack(all, isOfStudy) + "."}
 	for _, t := range all {
 		s.RequestedSeconds += secondsOf(t.requested)
 		s.CoveredSeconds += secondsOf(t.covered())
@@ -127,7 +128,7 @@ func (c coverage) shortfall(suppressed *report.LeftOut) *report.Shortfall {
 }
 
 // describeLack says for how many patients all of their time is missing, and for how many a part of it.
-func describeLack(all []patientTime) string {
+func describeLack(all []patientTime, isOfStudy bool) string {
 	var requested, partly []uint64 // seconds of each patient who lacks a part
 	wholly := 0
 	for _, t := range all {
@@ -144,6 +145,8 @@ func describeLack(all []patientTime) string {
 	switch {
 	case len(partly) == 0:
 		return fmt.Sprintf("%d of %s", wholly, patients)
+	case isOfStudy:
+		return fmt.Sprintf("all or part of the recordings of %d of %s", wholly+len(partly), patients)
 	case wholly > 0:
 		return fmt.Sprintf("%d of %s, and %s for %d more", wholly, patients, report.FormatRange(partly), len(partly))
 	case len(partly) == len(all) && slices.Min(requested) == slices.Max(requested):

@@ -66,7 +66,7 @@ func TestTimeCovered(t *testing.T) {
 			for _, silent := range w.L.Gateways[tt.gateways:] {
 				delete(query.Answers, silent)
 			}
-			got := q.newCoverage(query.Segments(), tt.late.applyTo(query).Missing(nil)).shortfall(nil)
+			got := q.newCoverage(query.Segments(), tt.late.applyTo(query).Missing(nil)).shortfall(nil, false)
 			if said, _, _ := strings.Cut(got.String(), " Missing: "); said != tt.want || got != nil && (got.RequestedSeconds != 18*hour || got.RequestedSeconds-got.CoveredSeconds != tt.missing) {
 				t.Errorf("got %#v, want %q with %d s missing", got, tt.want, tt.missing)
 			}

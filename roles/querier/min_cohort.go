@@ -99,7 +99,7 @@ func (q *Querier) withoutStay(rec *record.Query) (absent []string, missing []rep
 			staying = append(staying, x.Patient)
 		}
 	}
-	return q.patientsOutside(draft, staying), q.missingParts(statedReasons(draft))
+	return q.patientsOutside(draft, staying), q.missingParts(rec, statedReasons(draft))
 }
 
 // tooFewRecordedError returns the error of a plan that a verifier has refused because too few patients are

@@ -51,7 +51,7 @@ func (q *Querier) noResultError(ctx context.Context, query *fsm.Query) error {
 		}
 	}
 	lacks := &lackingError{q.markUnprovable(ctx, query, statedReasons(query))}
-	k := failure.NoResult{Query: query, Missing: q.missingParts(lacks.missing), Verifiers: q.Cluster.N(), Quorum: q.Cluster.Q()}
+	k := failure.NoResult{Query: query, Missing: q.missingParts(query.Record, lacks.missing), Verifiers: q.Cluster.N(), Quorum: q.Cluster.Q()}
 	if replies != nil || query.Outcome == record.OutcomeNoAnswers {
 		k.Excluded = query.Excluded()
 	}
@@ -97,8 +97,8 @@ func statedReasons(query *fsm.Query) []fsm.Missing {
 }
 
 // missingParts returns the missing parts with the ids of their patients.
-func (q *Querier) missingParts(missing []fsm.Missing) []report.MissingPart {
-	return q.newCoverage(nil, missing).parts()
+func (q *Querier) missingParts(rec *record.Query, missing []fsm.Missing) []report.MissingPart {
+	return q.newCoverage(nil, missing).parts(q.isOfStudy(rec))
 }
 
 // staysError returns the error of a refused draft whose patients' stays leave too little to query. It
@@ -110,7 +110,7 @@ func (q *Querier) staysError(ask Request, rec *record.Query, r *fsm.Refusal) err
 	}
 	draft := q.draftOf(rec)
 	lacks := &lackingError{statedReasons(draft)}
-	missing := q.missingParts(lacks.missing)
+	missing := q.missingParts(rec, lacks.missing)
 	forbidden := slices.ContainsFunc(lacks.missing, func(m fsm.Missing) bool { return m.Reason == fsm.NoRight })
 	switch {
 	case len(draft.Segments()) > 0 || forbidden:

@@ -91,5 +91,5 @@ func TestOnlyAWindowOfAWholeStudyIsNotShown(t *testing.T) {
 	a := r.mustRun(t, ask)
 	must.Equal(t, r.q.output(a).IsOfStudy, true)
 	a.Query.Record.Purpose = "clinical"
-	must.Equal(t, r.q.isOfStudy(a), false)
+	must.Equal(t, r.q.isOfStudy(a.Query.Record), false)
 }

@@ -26,6 +26,9 @@ type MissingPart struct {
 	// Rejection is [InvalidProof] or [RejectedAnswer] if that is why the gateway was excluded. Only the
 	// text says so, too.
 	Rejection string `json:"-"`
+
+	// IsOfStudy is [Output.IsOfStudy]. From and To are then those of the window, and of no recording.
+	IsOfStudy bool `json:"-"`
 }
 
 // These are the values of [MissingPart.Rejection], and their entries of missingReasons.
@@ -121,13 +124,17 @@ func describeReason(parts []MissingPart) string {
 		sameTime = sameTime && p.From.Equal(first.From) && p.To.Equal(first.To)
 	}
 	whom := ListNames(slices.Sorted(maps.Keys(lacks)))
+	why := because(first.wordedAs(), slices.Sorted(maps.Keys(gateways))...)
+	if first.IsOfStudy {
+		return "missing: " + whom + ", " + why
+	}
 	if len(lacks) > 1 {
 		whom = "each of " + whom
 	}
 	if sameTime {
 		whom += " (" + formatPeriod(first.From, first.To) + ")"
 	}
-	return fmt.Sprintf("missing: %s of %s, %s", FormatRange(slices.Collect(maps.Values(lacks))), whom, because(first.wordedAs(), slices.Sorted(maps.Keys(gateways))...))
+	return fmt.Sprintf("missing: %s of %s, %s", FormatRange(slices.Collect(maps.Values(lacks))), whom, why)
 }
 
 // formatPeriod writes a part of a window whose year and time zone the reader already knows.

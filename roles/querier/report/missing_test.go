@@ -63,3 +63,9 @@ func TestEveryDocumentSaysWhatIsMissingOrWithheld(t *testing.T) {
 		}
 	}
 }
+
+func TestAStudyNamesAMissingPatientWithoutTheLengthOfItsWindow(t *testing.T) {
+	part := missingPart("p-1", "gw-1", "erased", 0, 169*time.Hour)
+	part.IsOfStudy = true
+	must.Equal(t, DescribeParts([]MissingPart{part}), []string{"missing: p-1, because the recording on gw-1 was erased"})
+}
