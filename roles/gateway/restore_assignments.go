@@ -117,7 +117,7 @@ func chooseAssignments(n *config.Node, card Assignments, deposited *Assignments,
 
 // checkUsable returns why a gateway would not start with a patch. The rest of its folder may be older than the patch.
 func checkUsable(n *config.Node, p config.Patch) error {
-	_, err := intake.New(intake.Config{Patches: []config.Patch{p}, Radio: n.Radio, MayLackStart: true, Log: slog.New(slog.DiscardHandler), Assigned: func(string) bool { return false }})
+	_, err := intake.New(intake.Config{Patches: []config.Patch{p}, Radio: n.Radio, InResearchFolder: true, Log: slog.New(slog.DiscardHandler), Assigned: func(string) bool { return false }})
 	return err
 }
 

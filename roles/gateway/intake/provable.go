@@ -1,7 +1,6 @@
 package intake
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -29,17 +28,22 @@ func (c Cutoff) remedy() string {
 	return "give it a start from then on, if its dates do not matter"
 }
 
-// checkProvable refuses a recording of which nothing can be proven, and notes the part of one that
-// begins too early. That one is stored whole, so that results state the time that they lack.
-func (s *fileSource) checkProvable(ctx context.Context, stored sourceState, p filesource.Period) (err error) {
+// checkProvable refuses a recording that would be joined to an earlier one, or of which nothing can be proven. It notes
+// the part of one that begins too early. That one is stored whole, so that results state the time that they lack.
+func (s *fileSource) checkProvable(im *importer, p filesource.Period) (err error) {
+	if n := len(im.finished); s.refusesOverlap && n > 0 && p.Start.UnixMicro() < im.finished[n-1].Until {
+		return fmt.Errorf("the file is not imported, because it differs from the earlier import and begins before its end; %s. "+
+			"Put the earlier file back or, only if this is a further recording, give it a start after %s in node.yaml",
+			keepsEarlier, filesource.FormatTime(time.UnixMicro(closingMark(im.finished[n-1].Until))))
+	}
 	var cutoff Cutoff
 	if s.cutoff != nil {
-		if cutoff, err = s.cutoff(ctx, p); err != nil {
+		if cutoff, err = s.cutoff(im.ctx, p); err != nil {
 			return err
 		}
 	}
 	var notes []string
-	if until := time.UnixMicro(stored.Until); stored.Done && p.Start.Before(until) {
+	if until := time.UnixMicro(im.before.Until); im.before.Done && p.Start.Before(until) {
 		notes = append(notes, "results keep the earlier import, which differs from this one and ends at "+filesource.FormatTime(until))
 	}
 	switch {

@@ -16,14 +16,18 @@ import (
 )
 
 // importWith imports a source into mem, with a cutoff so long after listStart, and returns the state of its patch.
-func importWith(t *testing.T, mem *memory, src config.Source, cutoff time.Duration) (state string) {
+func importWith(t *testing.T, mem *memory, src config.Source, cutoff time.Duration, options ...func(*Config)) (state string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		c, err := New(Config{Patches: []config.Patch{{ID: "patch-1", Patient: patient, Source: src}},
+		cfg := Config{Patches: []config.Patch{{ID: "patch-1", Patient: patient, Source: src}},
 			Store: mem, Buffer: mem, Clock: testClock{}, Log: new(testkit.Log).Logger(),
 			Cutoff: func(context.Context, string, filesource.Period) (Cutoff, error) {
 				return Cutoff{At: listStart.Add(cutoff), Why: "of this test"}, nil
-			}})
+			}}
+		for _, set := range options {
+			set(&cfg)
+		}
+		c, err := New(cfg)
 		must.OK(t, err)
 		stop := testkit.Go(t, c.Run)
 		synctest.Wait()
@@ -81,5 +85,26 @@ func TestAnOverlappingRecordingSaysThatTheEarlierOneStays(t *testing.T) {
 		importWith(t, mem, src, 0)
 		src.File, src.Start = rrFile(t, 75), src.Start.Add(30*time.Second)
 		must.Contains(t, importWith(t, mem, src, cutoff), "results keep the earlier import")
+	}
+}
+
+func TestAResearchClusterJoinsNoLongerFileToAnImport(t *testing.T) {
+	inResearch := func(c *Config) { c.InResearchFolder = true }
+	longer := []string{rowsOf(0, 400*250, func(i int) string { return fmt.Sprint(spike(i)) }), rowsOf(0, 500, func(int) string { return "800" })}
+	for i, src := range minuteFiles(t) {
+		research, ward, text := newMemory(), newMemory(), string(testkit.Read(t, src.File))
+		importWith(t, ward, src, 0)
+		must.Equal(t, importWith(t, research, src, 0, inResearch), "ended")
+		testkit.Write(t, src.File, text+longer[i])
+		importWith(t, ward, src, 0)
+		must.Equal(t, ward.count("Add"), 2) // a ward's file may grow
+		must.Contains(t, importWith(t, research, src, 0, inResearch), "failed: the file is not imported", "a start after 2026-11-10T00:05:01Z")
+		must.Equal(t, research.count("Add"), 1)
+
+		testkit.Write(t, src.File, text)
+		must.Equal(t, importWith(t, research, src, 0, inResearch), "ended")
+		testkit.Write(t, src.File, text+longer[i])
+		must.Equal(t, importWith(t, research, movedBy(src, 10*time.Minute), 0, inResearch), "ended")
+		must.Equal(t, research.count("Add"), 2)
 	}
 }
