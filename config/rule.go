@@ -31,6 +31,18 @@ const (
 	DefaultBudget        = 1000
 )
 
+// IsResearch reports whether the rule has the purpose research.
+func (r Rule) IsResearch() bool { return r.Purpose == "research" }
+
+// CommonStep returns the least multiple of a number of seconds that is also one of d, a rule's grain.
+func (d Duration) CommonStep(seconds int64) int64 {
+	step := seconds
+	for step%max(int64(d.Std()/time.Second), 1) != 0 {
+		step += seconds
+	}
+	return step
+}
+
 // rulesWithDefaults returns a copy of the rules with defaults for their absent limits.
 func rulesWithDefaults(in []Rule) []Rule {
 	out := make([]Rule, 0, len(in))

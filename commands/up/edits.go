@@ -43,25 +43,18 @@ func textOf(s config.Source) string {
 }
 
 // firstSources returns the sources with which the cluster was created.
-func (w *ward) firstSources() (map[string]agreed, error) {
+func (w *ward) firstSources() map[string]agreed {
 	original, err := config.ReadWard(filepath.Join(w.dir, originalFile))
 	if err != nil {
-		return nil, err
+		original = &config.Ward{} // a patch without an agreed source is kept, with a warning
 	}
-	sources, written := map[string]agreed{}, patchesOf(w.Ward)
-	for _, p := range patchesOf(original) {
+	sources, written := map[string]agreed{}, w.Patches()
+	for _, p := range original.Patches() {
 		if i := indexOf(written, p.Patient); i >= 0 {
 			sources[p.Patient] = agreed{textOf(p.Source), textOf(written[i].Source)}
 		}
 	}
-	return sources, nil
-}
-
-func patchesOf(w *config.Ward) (all []config.Patch) {
-	for _, g := range w.Gateways {
-		all = append(all, g.Patches...)
-	}
-	return all
+	return sources
 }
 
 func indexOf(patches []config.Patch, patient string) int {
@@ -92,10 +85,7 @@ func (w *ward) applyEdits(named string, now *config.Cluster, c *console) error {
 	if err := w.compareFile(file, true, c); err != nil || file == "" || disk.SameFile(file, filepath.Join(w.dir, originalFile)) {
 		return err
 	}
-	first, err := w.firstSources()
-	if err == nil {
-		err = applyFile(file, w.dir, first, gateways, now, c)
-	}
+	err := applyFile(file, w.dir, w.firstSources(), gateways, now, c)
 	warnOfUnapplied(err, file, "repeat "+nodeconfig.UpCommand(w.dir)+" -f "+cli.QuotePath(file), c)
 	return nil
 }

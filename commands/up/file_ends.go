@@ -19,16 +19,6 @@ import (
 // fileEndsInterval is the time between two updates of the queriers' [node.FileEnds].
 const fileEndsInterval = 5 * time.Second
 
-// noteImports stores what the gateways of a research cluster have imported, once they have caught up.
-func (w *ward) noteImports(reports []health.Patch, c *console) {
-	if err := w.storeRecordings(importedPatients(reports)); err != nil {
-		c.warn("store the checksums and times of the recordings: %v", err)
-	}
-	if err := w.shareFileEnds(reports); err != nil {
-		c.warn("tell the queriers when the recordings end: %v", err)
-	}
-}
-
 // followFileEnds keeps the queriers' ends current until ctx is done. It warns once of a failure that lasts.
 func (w *ward) followFileEnds(ctx context.Context, fetch func() []health.Patch, c *console) {
 	for hasFailed := false; clock.Sleep(ctx, fileEndsInterval); {
@@ -75,9 +65,9 @@ func (w *ward) mayBeUnfinished(p health.Patch) bool {
 	if p.Kind() != health.Ended || end.Sub(p.LastBeat) <= event.MinAsystole {
 		return false
 	}
-	return slices.ContainsFunc(w.filePatches(), func(patch config.Patch) bool {
-		return patch.Patient == p.Patient && filesource.Find(patch.Source.File) != nil
-	})
+	files := w.filePatches()
+	i := indexOf(files, p.Patient)
+	return i >= 0 && filesource.Find(files[i].Source.File) != nil
 }
 
 // withoutEnd lists the states in which a patient's source may still deliver heartbeats.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/clock"
@@ -52,9 +51,7 @@ func (w *ward) warnOfMissingNodes(r *roster, c *console) {
 // awaitQuorums returns once enough verifiers and servers run for a query.
 func (r *roster) awaitQuorums(ctx context.Context, c *console) error {
 	awaited := func(ctx context.Context) string {
-		var now *config.Cluster
-		r.ledger.View(func(s *fsm.State) { now = s.Cluster() })
-		return describeShortfall(now, health.Of(ctx, r.operator).Nodes)
+		return describeShortfall(r.cluster(), health.Of(ctx, r.operator).Nodes)
 	}
 	defer c.showWait(ctx, awaited)()
 	for awaited(ctx) != "" {

@@ -25,10 +25,11 @@ func (w *ward) foundedQueries(s study) (queries map[string][]query, cautions []s
 	for _, id := range c.MemberIDs(config.RoleQuerier) {
 		for _, q := range firstQueries(w.Ward, c, id, time.Unix(int64(s.created), 0)) {
 			if q.hasDefaultWindow && s.predatesDefault(q.cohort) {
-				q.hasDefaultWindow, q.window.From = false, min(q.window.From, s.windowAround(s.datedPatients(), q.grain()).From)
+				q.hasDefaultWindow, q.window.From = false, min(q.window.From, s.windowAround(s.datedPatients(), q).From)
 			}
 			if from := firstProvenStart(s.state, q.grain()); from > q.window.From && !q.window.Empty() && !q.hasDefaultWindow {
-				if q.window.From, cautions = from, []string{proofsCaution(s.state)}; q.window.Empty() {
+				q.window.From, cautions = from, []string{proofsCaution(s.state)}
+				if q.window.Empty() {
 					continue
 				}
 			}
@@ -45,14 +46,15 @@ func firstQueries(w *config.Ward, c *config.Cluster, querier string, created tim
 	if q, ok := lastDayQuery(rules); ok && len(queries) == 0 {
 		queries = append(queries, q)
 	}
+	period := recordingOf(filesource.Content{Period: filesource.FoundedPeriod(w, created)}).span
 	for i := range queries {
 		q := &queries[i]
 		if !hasRecordings(w, q.rule) {
 			continue
 		}
-		q.window, q.hasDefaultWindow = onGrain(filesource.FoundedPeriod(w, created), q.grain()), q.isResearch()
-		if q.isOpen = !q.isResearch() && filesource.IsStudy(c.Policy, nil); q.isOpen { // a late file lies after the founding
-			q.window.To = record.Always
+		q.window, q.hasDefaultWindow = onGrain(period, q.grain()), q.isResearch()
+		if !q.isResearch() && filesource.IsStudy(c.Policy, nil) { // a late file lies after the founding
+			q.isOpen, q.window.To = true, record.Always
 		}
 	}
 	return queries
@@ -61,15 +63,9 @@ func firstQueries(w *config.Ward, c *config.Cluster, querier string, created tim
 // hasRecordings reports whether the gateways read files. A copy of the file need not list any patch, and
 // the purpose then decides: a window that ends now would release a part of each recording.
 func hasRecordings(w *config.Ward, r config.Rule) bool {
-	patches := patchesOf(w)
+	patches := w.Patches()
 	if len(patches) == 0 {
-		return r.Purpose == "research"
+		return r.IsResearch()
 	}
 	return slices.ContainsFunc(patches, func(p config.Patch) bool { return !isLive(p) })
-}
-
-// onGrain returns the shortest window that has a period, and whose ends are multiples of grain.
-func onGrain(p filesource.Period, grain uint64) record.Span {
-	from, to := uint64(p.Start.Unix()), uint64(p.End().Unix())
-	return record.Span{From: from / grain * grain, To: (to + grain - 1) / grain * grain}
 }

@@ -149,7 +149,7 @@ func TestAnEditedFileOfAFoundedClusterNamesTheGatewaysSettings(t *testing.T) {
 	w, _, err := open(t, o)
 	must.OK(t, err)
 	testkit.Edit(t, o.file, func(text []byte) []byte { return []byte(strings.Replace(string(text), "a.txt", "b.txt", 1)) })
-	_, said, err := open(t, o)
+	said, err := openAndApply(t, o)
 	must.OK(t, err)
 	must.Contains(t, said, "is ignored", "node.yaml in "+w.folder(""))
 	must.Lacks(t, said, "patient admit")

@@ -65,13 +65,14 @@ func (w *ward) importNotes(reports []health.Patch) (lines []string) {
 		}
 		for _, text := range texts {
 			n := note{p.Gateway, text}
-			if patients[n] = append(patients[n], p.Patient); len(patients[n]) == 1 {
+			if patients[n] == nil {
 				notes = append(notes, n)
 			}
+			patients[n] = append(patients[n], p.Patient)
 		}
 	}
 	for _, n := range notes {
-		whom := map[bool]string{true: "patient", false: "patients"}[len(patients[n]) == 1]
+		_, whom, _ := strings.Cut(cli.Count(len(patients[n]), "patient"), " ")
 		line := cli.Printable(fmt.Sprintf("%s: %s %s: %s", n.gateway, whom, strings.Join(patients[n], ", "), n.text))
 		if strings.HasPrefix(n.text, "failed") {
 			line = "warning: " + line

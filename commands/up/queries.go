@@ -92,9 +92,7 @@ func (q query) command(rules []config.Rule) string {
 	}
 	namesOthers := func(r config.Rule) bool { return len(without(r.Patients, q.patients)) > 0 }
 	switch {
-	case q.countsPatients(), q.isResearch():
-		text += " --cohort " + q.cohort
-	case q.cohort != "" && len(cohortsOf(rules)) == 1:
+	case q.cohort != "" && len(cohortsOf(rules)) == 1 && !q.countsPatients() && !q.isResearch():
 	case q.cohort != "":
 		text += " --cohort " + q.cohort
 	case q.spec.Statistic != stat.Course || slices.ContainsFunc(rules, namesOthers):
@@ -118,7 +116,7 @@ func (q query) grain() uint64 { return uint64(q.rule.Grain.Std() / time.Second) 
 type study struct {
 	state      *fsm.State
 	recordings catalogue
-	live       []string // the patients with live patches
+	hasLive    bool // a patch is live
 
 	created, now uint64 // Unix seconds; the first is the time of GENESIS
 }
@@ -174,17 +172,16 @@ func (s study) sums(rules []config.Rule, cohort string, patients []string) (sums
 	if !ok || q.isResearch() {
 		return nil
 	}
-	grain := q.grain()
 	for left := s.datedPatients(); len(left) > 0; {
 		n := 1
-		for n < len(left) && fits(s.windowAround(left[:n+1], grain)) {
+		for n < len(left) && fits(s.windowAround(left[:n+1], q)) {
 			n++
 		}
 		q.patients = among(left[:n], patients)
-		q.window = s.windowAround(left[:n], grain)
+		q.window = s.windowAround(left[:n], q)
 		left = left[n:]
 		reachesNow := len(left) == 0 && fits(record.Span{From: q.window.From, To: s.now})
-		q.isOpen = len(s.live) > 0 && reachesNow
+		q.isOpen = s.hasLive && reachesNow
 		if fits(q.window) && s.isAuthorised(q) {
 			sums = append(sums, q)
 		}
@@ -213,17 +210,13 @@ func (s study) trend(rules []config.Rule, patients []string) (query, bool) {
 	return q, ok && isRecent && s.isAuthorised(q)
 }
 
-// windowAround returns a window on the grain around some patients' recordings. Its ends are whole
+// windowAround returns a window on a query's grain around some patients' recordings. Its ends are whole
 // hours where these have passed, because no others remain valid after 90 days.
-func (s study) windowAround(patients []string, grain uint64) record.Span {
-	hours := grain
-	for hours%hour != 0 {
-		hours += grain
-	}
-	window := s.enclose(patients, hours)
-	window.From = max(window.From, firstProvenStart(s.state, grain))
+func (s study) windowAround(patients []string, q query) record.Span {
+	window := s.enclose(patients, uint64(q.rule.Grain.CommonStep(hour)))
+	window.From = max(window.From, firstProvenStart(s.state, q.grain()))
 	if window.To+queryLag > s.now {
-		window.To = s.enclose(patients, grain).To
+		window.To = s.enclose(patients, q.grain()).To
 	}
 	return window
 }
@@ -233,14 +226,18 @@ func (s study) windowAround(patients []string, grain uint64) record.Span {
 func (s study) enclose(patients []string, step uint64) record.Span {
 	all := record.Span{From: record.Always}
 	for _, p := range patients {
-		span := s.recordings[p].span
-		from, to := span.From/step*step, (span.To+step-1)/step*step
-		if span.To == record.Always {
-			to = max(min(s.now-queryLag, from+maxWindow)/step*step, from+step)
+		span := onGrain(s.recordings[p].span, step)
+		if s.recordings[p].span.To == record.Always {
+			span.To = max(min(s.now-queryLag, span.From+maxWindow)/step*step, span.From+step)
 		}
-		all = record.Span{From: min(all.From, from), To: max(all.To, to)}
+		all = record.Span{From: min(all.From, span.From), To: max(all.To, span.To)}
 	}
 	return all
+}
+
+// onGrain returns the shortest span that has s, and whose ends are multiples of grain.
+func onGrain(s record.Span, grain uint64) record.Span {
+	return record.Span{From: s.From / grain * grain, To: (s.To + grain - 1) / grain * grain}
 }
 
 // isAuthorised reports whether the query has a recording, and the verifiers' rules allow it.

@@ -30,7 +30,7 @@ func (q query) countsPatients() bool { return q.spec.Statistic == stat.Patients 
 
 // isResearch reports whether the query is one sum of a cohort under a research rule. Its default window has whole recordings.
 func (q query) isResearch() bool {
-	return q.rule.Purpose == "research" && q.cohort != "" && q.spec.Statistic != stat.Profile
+	return q.rule.IsResearch() && q.cohort != "" && q.spec.Statistic != stat.Profile
 }
 
 // predatesDefault reports whether a member's recording lies before the default window, as one may that has kept its dates.
@@ -48,8 +48,9 @@ func (s study) wholeQueries(rules []config.Rule) (queries []query) {
 			continue
 		}
 		q.patients = s.membersOf(q.cohort)
-		if q.window = s.windowAround(s.datedPatients(), q.grain()); !fits(q.window) {
-			q.window = s.windowAround(q.patients, q.grain())
+		q.window = s.windowAround(s.datedPatients(), q)
+		if !fits(q.window) {
+			q.window = s.windowAround(q.patients, q)
 		}
 		if (q.isResearch() || q.countsPatients() && s.state.CountsAll()) && fits(q.window) && s.isAuthorised(q) {
 			queries = append(queries, q)

@@ -63,7 +63,9 @@ func printed(t *testing.T, o options, now time.Time, reports ...health.Patch) (l
 	w, _, err := open(t, o)
 	must.OK(t, err)
 	w.recordings = w.findRecordings(reports, w.Policy, quiet())
-	must.OK(t, w.storeRecordings(w.recordings.patients()))
+	for patient := range w.recordings {
+		must.OK(t, w.storeRecordings([]health.Patch{{PatchState: health.PatchState{Patient: patient, State: "ended"}}}))
+	}
 	r, err := openRoster(w)
 	must.OK(t, err)
 	defer r.close()

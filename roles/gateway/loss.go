@@ -77,7 +77,7 @@ func (g *Gateway) isChainLost(patient string) bool {
 // isLostImport reports whether a patch is a file that is in no result for that reason. A live patch
 // begins a new chain instead, and so may a study's file that is being read.
 func (g *Gateway) isLostImport(p intake.PatchStatus) bool {
-	return p.File && g.isChainLost(p.Patient) && (p.State != intake.Running || !g.isStudy())
+	return p.File && g.isChainLost(p.Patient) && (p.State != intake.Running || !g.IsStudy())
 }
 
 // isUnrepeatedImport reports whether a patch is a file that an earlier store has held, and that cannot be

@@ -28,21 +28,18 @@ type studyImports struct{ *Gateway }
 // the rules of cluster.yaml, which are known before the ledger is.
 func (g *Gateway) researchGrain() (epochs int64) {
 	for _, r := range slices.Concat(g.Config.Cluster.Policy, g.Config.Live().Policy) {
-		if r.Purpose == "research" {
-			epochs = max(epochs, int64(max(r.Grain, config.DefaultResearchGrain).Std().Seconds())/record.WindowGrain)
+		if r.IsResearch() {
+			epochs = max(epochs, max(r.Grain, config.DefaultResearchGrain).CommonStep(record.WindowGrain)/record.WindowGrain)
 		}
 	}
 	return epochs
 }
 
-// isStudy reports whether the gateway dates its files, and may replace them.
-func (g *Gateway) isStudy() bool {
+// IsStudy reports whether the gateway dates its files, and may replace them.
+func (g *Gateway) IsStudy() bool {
 	isLive := func(p intake.PatchStatus) bool { return !p.File }
 	return g.Config.InResearchFolder && g.researchGrain() > 0 && !slices.ContainsFunc(g.collector.Status().Patches, isLive)
 }
-
-// IsOn implements [intake.Study].
-func (g studyImports) IsOn() bool { return g.isStudy() }
 
 // awaitLedger blocks until the gateway knows every result, and what an earlier store of it has committed.
 func (g studyImports) awaitLedger(ctx context.Context) error {

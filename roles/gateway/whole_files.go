@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"slices"
-	"time"
 
 	"statnet/chain/disclosure"
 	"statnet/chain/fsm"
@@ -28,7 +27,7 @@ func (g *Gateway) lacksPartOfFile(p *plan, segments []segment, omissions []recor
 	if err != nil || !intake.FromFile(state) {
 		return false, err
 	}
-	if !intake.IsImported(state) || g.collector.State(x.id) == intake.Failed && g.isStudy() { // the stored file is then a former one
+	if !intake.IsImported(state) || g.collector.State(x.id) == intake.Failed && g.IsStudy() { // the stored file is then a former one
 		return true, nil
 	}
 	runs, err := g.Store.Recorded(x.id, 0, endless)
@@ -68,7 +67,7 @@ func (g *Gateway) newestWindowEnd(p *plan) (end int64) {
 	now := g.Config.Clock.Now().Unix() / record.WindowGrain
 	for _, r := range g.Config.Live().Policy {
 		if config.RoleQuerier+"/"+r.Querier == p.query.Querier && r.Purpose == p.query.Record.Purpose {
-			grain := max(int64(r.Grain.Std()/time.Second)/record.WindowGrain, 1)
+			grain := r.Grain.CommonStep(record.WindowGrain) / record.WindowGrain
 			end = max(end, now/grain*grain)
 		}
 	}

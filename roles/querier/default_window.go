@@ -99,20 +99,11 @@ func (q *Querier) withDefaultWindow(ask Request) (Request, error) {
 // studyWindow returns the window in which the gateways of a cluster date a study's files, as far as it has passed.
 // It has at least one step, even if that is still to come.
 func studyWindow(created, now time.Time, proofsFrom uint64, grain config.Duration) record.Span {
-	step := uint64(commonStep(hour, grain)) // only whole hours remain valid after 90 days
+	step := uint64(grain.CommonStep(hour)) // only whole hours remain valid after 90 days
 	from := uint64(created.Add(-fsm.MaxSampleAge-grain.Std()).Unix()) / step * step
 	from = max(from, (proofsFrom+step-1)/step*step)
 	to := min(uint64(now.Add(-EpochDelay).Unix()), from+stat.MaxEpochs*record.WindowGrain) / step * step
 	return record.Span{From: from, To: max(to, from+step)}
-}
-
-// commonStep returns the least multiple of a number of seconds that is also one of a rule's grain.
-func commonStep(seconds int64, grain config.Duration) int64 {
-	step := seconds
-	for step%max(int64(grain.Std()/time.Second), 1) != 0 {
-		step += seconds
-	}
-	return step
 }
 
 // resultToFollow returns the newest result whose window a query takes instead of the study's, or nil. That result

@@ -10,9 +10,6 @@ import (
 	"statnet/roles/querier/report"
 )
 
-// pooledUse is what an audited pooled result takes from a comparison of groups.
-const pooledUse = "the time of this result for --stat patients"
-
 // predictUse sets what a query would use up, and which cohorts it would exclude. It returns the refusal
 // for an overlap if that is certain. If the verdict is known, a verifier has found no result in the way.
 func (q *Querier) predictUse(f *Forecast) error {
@@ -36,7 +33,8 @@ func (q *Querier) predictUse(f *Forecast) error {
 	if cell := q.smallCell(rec, p.plan.Patients, p.plan.Apart); cell != nil && needsAll && !isKnown && failure.RequiresAll(rec) {
 		return failure.Wrap(*cell, failure.ErrNoResult)
 	}
-	if f.UsesUp = pooledUse; !fsm.CountsPatients(rec) {
+	if !fsm.CountsPatients(rec) {
+		f.UsesUp = "the time of this result for --stat patients"
 		return nil
 	}
 	whom := "up to "

@@ -43,7 +43,7 @@ func (q *Querier) checkDeliberate(rec *record.Query, ask Request, rule config.Ru
 func (q *Querier) roundBothWays(t time.Time, grain config.Duration) (down, up time.Time) {
 	var stored int64
 	q.Ledger.View(func(s *fsm.State) { stored = int64(s.Grain(uint64(t.Unix()))) })
-	step := commonStep(stored, grain)
+	step := grain.CommonStep(stored)
 	if down = time.Unix(t.Unix()/step*step, 0).UTC(); down.Equal(t) {
 		return down, down
 	}

@@ -468,7 +468,7 @@ func TestADryRunOfPatientsPromisesNoResultWithoutCommitments(t *testing.T) {
 	f, err = r.dryRun(t, ask)
 	must.OK(t, err)
 	must.Contains(t, f.Partial.String(), "Partial result")
-	must.Equal(t, f.UsesUp, pooledUse)
+	must.Equal(t, f.UsesUp, "the time of this result for --stat patients")
 }
 
 // p-0012 has left the cohort after the window, and p-0001 is a present member without data.

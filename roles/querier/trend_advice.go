@@ -1,12 +1,12 @@
 package querier
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"statnet/chain/record"
+	"statnet/roles/querier/failure"
 	"statnet/stat"
 )
 
@@ -28,11 +28,7 @@ func (q *Querier) trendCommands(a *Result) (commands []string) {
 		if isDefault := len(groups) == 1 && len(ask.Patients) == len(g.Patients); !isDefault {
 			command += " --patient " + strings.Join(ask.Patients, ",")
 		}
-		commands = append(commands, command+" "+windowFlags(ask.From, ask.To))
+		commands = append(commands, command+" "+strings.Join(failure.WindowFlags(ask.From, ask.To), " "))
 	}
 	return commands
-}
-
-func windowFlags(from, to time.Time) string {
-	return fmt.Sprintf("--from %s --to %s", from.UTC().Format(time.RFC3339), to.UTC().Format(time.RFC3339))
 }

@@ -75,7 +75,8 @@ func (b *inbox) evaluateList(ctx context.Context, list []byte, lines []record.Re
 	}
 	err = b.v.withHistory(ctx, func(s *fsm.State) error {
 		c.body.Newest, c.body.Cells = s.LastTally(), s.CellPatients(c.q)
-		if c.outcome = disclosure.ExpectedOutcome(c.q); !c.outcome.Opened() {
+		c.outcome = disclosure.ExpectedOutcome(c.q)
+		if !c.outcome.Opened() {
 			return nil
 		}
 		near, ok, err := b.v.planner.MayDecrypt(s, c.q, planned.first)

@@ -91,7 +91,7 @@ var layers = []struct {
 	// A loan is read from the policy alone.
 	{"roles/node/strap", []string{"config"}},
 	// What follows from a policy needs no node.
-	{"roles/node/grants", []string{"stat", "config", "chain/fsm", "internal/cli"}},
+	{"roles/node/grants", []string{"stat", "config", "chain/disclosure", "chain/fsm", "internal/cli"}},
 	// Every role needs the ledger's time, its open queries and a way to write to it.
 	{"roles/node/clock", []string{"chain/fsm", "internal/disk", "internal/host"}},
 	{"roles/node/hold", []string{"config", "chain/fsm", "chain/note", "wire", "roles/node/clock"}},

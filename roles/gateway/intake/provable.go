@@ -32,9 +32,7 @@ func (c Cutoff) remedy() string {
 // the part of one that begins too early. That one is stored whole, so that results state the time that they lack.
 func (s *fileSource) checkProvable(im *importer, p filesource.Period) (err error) {
 	if n := len(im.finished); s.refusesOverlap && n > 0 && p.Start.UnixMicro() < im.finished[n-1].Until {
-		return fmt.Errorf("the file is not imported, because it differs from the earlier import and begins before its end; %s. "+
-			"Put the earlier file back or, only if this is a further recording, give it a start after %s in node.yaml",
-			keepsEarlier, filesource.FormatTime(time.UnixMicro(closingMark(im.finished[n-1].Until))))
+		return errors.New(overlapWarning(sourceState{Until: im.finished[n-1].Until}) + "; otherwise put the earlier file back")
 	}
 	var cutoff Cutoff
 	if s.cutoff != nil {

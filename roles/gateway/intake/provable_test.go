@@ -98,7 +98,7 @@ func TestAResearchClusterJoinsNoLongerFileToAnImport(t *testing.T) {
 		testkit.Write(t, src.File, text+longer[i])
 		importWith(t, ward, src, 0)
 		must.Equal(t, ward.count("Add"), 2) // a ward's file may grow
-		must.Contains(t, importWith(t, research, src, 0, inResearch), "failed: the file is not imported", "a start after 2026-11-10T00:05:01Z")
+		must.Contains(t, importWith(t, research, src, 0, inResearch), "failed: results keep an earlier import instead", "a start after 2026-11-10T00:05:01Z")
 		must.Equal(t, research.count("Add"), 1)
 
 		testkit.Write(t, src.File, text)

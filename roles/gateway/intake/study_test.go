@@ -24,7 +24,7 @@ type openStudy struct {
 	earliest  int64
 }
 
-func (*openStudy) IsOn() bool                                         { return true }
+func (*openStudy) IsStudy() bool                                      { return true }
 func (*openStudy) IsUnprovable(context.Context, string) (bool, error) { return false, nil }
 func (*openStudy) Inspect(string) (int64, bool, error)                { return 0, true, nil }
 

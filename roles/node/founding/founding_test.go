@@ -354,3 +354,18 @@ func TestACorrectedFileLeavesNoFalseKey(t *testing.T) {
 		must.Equal(t, exists(filepath.Join(s.a.dir(), nodeconfig.ClusterDir, name)), want)
 	}
 }
+
+func TestOnlyALoneGatewayWithFilesIsAStudys(t *testing.T) {
+	const files = ", patches: [{id: f1, patient: b1, source: {kind: rr, file: plain.txt, start: 2019-03-14T09:00:00Z}}]"
+	for patches, isStudy := range map[string]bool{files: true, "": false, ", patches: [{id: f1, patient: b1, source: {kind: synth, live: true}}]": false} {
+		file := edited(t, studyFile(t), "gw-b, host: b.example, patients: [b1, b2, b3]", "gw-b, host: c.example, patients: [b1, b2, b3]"+patches)
+		file = edited(t, file, "min_cohort: 3, grain: 5m, purpose: clinical", "min_cohort: 10, purpose: research")
+		a, b, res, lone := newParty(t, file), newParty(t, file), newParty(t, file), newParty(t, file)
+		testkit.Write(t, filepath.Join(lone.home, "plain.txt"), "rr_ms\n"+strings.Repeat("780\n800\n820\n", 175))
+		coordinator := a.up(t)
+		tokens := coordinator.tokens(t)
+		agree(t, b.enroll(t, tokens["b.example"]), res.enroll(t, tokens["res"]), lone.enroll(t, tokens["c.example"]), coordinator)
+		must.Equal(t, nodeconfig.IsResearchGateway(lone.dir()), isStudy)
+		must.ContainsIf(t, string(testkit.Read(t, filepath.Join(lone.dir(), provision.NodeFile))), "2019-03-14", isStudy)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"statnet/chain/disclosure"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/stat"
@@ -22,7 +23,7 @@ type Exclusion struct {
 // studied is a cohort whose statistic patients a research rule grants.
 type studied struct {
 	id      string
-	members map[string]bool
+	members []string
 	k       int // the least size of a cell
 }
 
@@ -30,26 +31,22 @@ type studied struct {
 // of them do, and never more.
 func Exclusions(c *config.Cluster) (all []Exclusion) {
 	cohorts := studiedCohorts(c)
+	var triples []Exclusion
 	excluded := map[[2]int]bool{}
-	for j, b := range cohorts {
-		for i, a := range cohorts[:j] {
-			if x, found := exclusionOf(a, b); found {
-				all, excluded[[2]int{i, j}] = append(all, x), true
-			}
-		}
-	}
 	for k, last := range cohorts {
 		for j, b := range cohorts[:k] {
+			if x, found := exclusionOf(b, last); found {
+				all, excluded[[2]int{j, k}] = append(all, x), true
+				continue
+			}
 			for i, a := range cohorts[:j] {
-				if excluded[[2]int{i, j}] || excluded[[2]int{i, k}] || excluded[[2]int{j, k}] {
-					continue
-				}
-				if x, found := exclusionOf(a, b, last); found {
-					all = append(all, x)
+				if x, found := exclusionOf(a, b, last); found && !excluded[[2]int{i, j}] && !excluded[[2]int{i, k}] {
+					triples = append(triples, x)
 				}
 			}
 		}
 	}
+	all = append(all, triples...)
 	for _, x := range conflictsOf(c) {
 		text := fmt.Sprintf("A pooled result of cohort %s and --stat patients of cohort %s exclude each other, because a recording can be in only one of the two kinds.",
 			x.Pooled.Cohort, x.Patients.Cohort)
@@ -63,11 +60,8 @@ func Exclusions(c *config.Cluster) (all []Exclusion) {
 // studiedCohorts omits a cohort that is too small for a result of its own.
 func studiedCohorts(c *config.Cluster) (all []studied) {
 	for _, g := range cohortGrants(c) {
-		rule, s := g.ruleIn(c), studied{id: g.Cohort, members: map[string]bool{}}
-		for _, p := range heldMembers(c, g.Cohort) {
-			s.members[p] = true
-		}
-		s.k = max(rule.MinCohort, UnnamedMinCohort)
+		rule := g.ruleIn(c)
+		s := studied{g.Cohort, slices.Compact(slices.Sorted(slices.Values(heldMembers(c, g.Cohort)))), max(rule.MinCohort, UnnamedMinCohort)}
 		isKnown := slices.ContainsFunc(all, func(known studied) bool { return known.id == s.id })
 		if g.Purpose == "research" && allows(rule, PatientsSpec()) && len(s.members) >= s.k && !isKnown {
 			all = append(all, s)
@@ -76,35 +70,26 @@ func studiedCohorts(c *config.Cluster) (all []studied) {
 	return all
 }
 
-// exclusionOf describes the first cell of some cohorts that has patients, but too few.
+// exclusionOf describes the smallest cell of some cohorts, if it has too few patients.
 func exclusionOf(cohorts ...studied) (x Exclusion, found bool) {
-	cells, k := make([]int, 1<<len(cohorts)), 0 // bit i of an index is set within cohort i
-	for i, s := range cohorts {
-		x.Cohorts, k = append(x.Cohorts, s.id), max(k, s.k)
-		for p := range s.members {
-			cell := 0
-			for j, other := range cohorts {
-				if other.members[p] {
-					cell |= 1 << j
-				}
-			}
-			if cell&(1<<i-1) == 0 { // no earlier cohort has counted her
-				cells[cell]++
-			}
-		}
+	var members [][]string
+	k := 0
+	for _, s := range cohorts {
+		x.Cohorts, members, k = append(x.Cohorts, s.id), append(members, s.members), max(k, s.k)
 	}
-	cell := slices.IndexFunc(cells, func(n int) bool { return n > 0 && n < k })
-	if cell < 0 {
-		return Exclusion{}, false
-	}
+	size, within := disclosure.SmallestCell(members...)
 	var places []string
 	for i, id := range x.Cohorts {
-		places = append(places, map[bool]string{true: "in ", false: "outside "}[cell>>i&1 == 1]+id)
+		place := "outside "
+		if slices.Contains(within, rune(i)) {
+			place = "in "
+		}
+		places = append(places, place+id)
 	}
 	last := len(cohorts) - 1
 	x.Text = fmt.Sprintf("With --stat patients, the cohorts %s and %s exclude each other, so the one that is queried last is refused: the group %s has %s, and needs %d or none.",
-		strings.Join(x.Cohorts[:last], ", "), x.Cohorts[last], strings.Join(places, " and "), cli.Count(cells[cell], "patient"), k)
-	return x, true
+		strings.Join(x.Cohorts[:last], ", "), x.Cohorts[last], strings.Join(places, " and "), cli.Count(size, "patient"), k)
+	return x, size < k
 }
 
 // maxExclusions is the number of exclusions that [Cautions] spells out.
@@ -120,7 +105,7 @@ func Cautions(c *config.Cluster) (lines []string) {
 		lines = append(lines, fmt.Sprintf("In all, %d sets of cohorts exclude each other; statnet query --dry-run names those of one cohort.", len(all)))
 	}
 	isPooledResearch := func(r config.Rule) bool {
-		return r.Purpose == "research" && slices.ContainsFunc(pooledQueries(), func(spec stat.Spec) bool { return allows(r, spec) })
+		return r.IsResearch() && slices.ContainsFunc(pooledQueries(), func(spec stat.Spec) bool { return allows(r, spec) })
 	}
 	if slices.ContainsFunc(c.Policy, isPooledResearch) {
 		lines = append(lines, "A pooled result uses up its time for --stat patients. To compare groups, grant only patients.")

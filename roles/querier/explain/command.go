@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"statnet/chain/record"
 	"statnet/roles/querier/failure"
@@ -25,7 +24,7 @@ func withoutWindow(flags failure.Flags) failure.Flags {
 }
 
 func withWindowOf(r *record.Query, flags failure.Flags) failure.Flags {
-	return append(withoutWindow(flags), "--from "+timeOf(r.From).Format(time.RFC3339), "--to "+timeOf(r.To).Format(time.RFC3339))
+	return append(withoutWindow(flags), failure.WindowFlags(timeOf(r.From), timeOf(r.To))...)
 }
 
 func minCohortFlag(n uint64) string { return fmt.Sprint("--min-cohort ", n) }

@@ -82,7 +82,7 @@ func adviseWholeWindow(k failure.WindowWouldShrink) string {
 	if !k.Ready.IsZero() {
 		next += " at " + k.Ready.Local().Format(spanLayout) + " or later"
 	}
-	return next + ": --from " + k.From.Format(time.RFC3339) + " --to " + k.To.Format(time.RFC3339)
+	return next + ": " + strings.Join(failure.WindowFlags(k.From, k.To), " ")
 }
 
 // adviseOtherTime is the advice about a query whose time is in an earlier result. If that result is pooled, the

@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -139,11 +138,10 @@ func describeAwaited(a *fsm.Answer) string {
 		return "has not committed to all of it"
 	case a.Stands():
 		return ""
+	case a.Reason == record.DeclinedImporting.Exclusion():
+		return "is still importing, proving or awaiting a recording"
+	case a.Reason == record.DeclinedWindow.Exclusion():
+		return "has a recording that the window cuts or lacks"
 	}
-	return cmp.Or(declines[a.Reason], fmt.Sprintf("was excluded (%s)", a.Reason))
-}
-
-var declines = map[record.Code]string{
-	record.DeclinedImporting.Exclusion(): "is still importing, proving or awaiting a recording",
-	record.DeclinedWindow.Exclusion():    "has a recording that the window cuts or lacks",
+	return fmt.Sprintf("was excluded (%s)", a.Reason)
 }

@@ -16,6 +16,11 @@ func RequiresAll(q *record.Query) bool { return fsm.CountsPatients(q) || q.Purpo
 // Flags are the flags of `statnet query`, each with its value and quoted for a shell, as in "--cohort af".
 type Flags []string
 
+// WindowFlags returns the flags that ask for a window.
+func WindowFlags(from, to time.Time) Flags {
+	return Flags{"--from " + from.UTC().Format(time.RFC3339), "--to " + to.UTC().Format(time.RFC3339)}
+}
+
 // UsedUp is a query that disclosure control refuses beside an earlier result, because one of the two has the
 // statistic patients, or because their whole recordings form a small cell.
 type UsedUp struct {

@@ -2,6 +2,7 @@ package report
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"html/template"
 	"slices"
@@ -26,7 +27,7 @@ type estimate struct {
 }
 
 func (s spreadRow) estimate() estimate {
-	return estimate{label: s.label, name: s.name, unit: s.shownUnit(), value: s.Mean, Interval: s.Interval(), scale: 1, decimals: s.decimals, axis: s.axis}
+	return estimate{label: s.label, name: s.name, unit: cmp.Or(units[s.unit], s.unit), value: s.Mean, Interval: s.Interval(), scale: 1, decimals: s.decimals, axis: s.axis}
 }
 
 func (p proportionRow) estimate() estimate {
@@ -51,9 +52,6 @@ func (e estimate) describeInterval() string {
 	}
 	return "95 % CI " + e.round(e.Low) + " to " + e.round(e.High)
 }
-
-// cells returns the values of [intervalColumns].
-func (e estimate) cells() []any { return []any{e.share, e.Low, e.High} }
 
 func estimatesOf(p *stat.PerPatient) (out []estimate) {
 	for _, s := range spreadRows(p) {
