@@ -80,9 +80,9 @@ func (g *Gateway) collectSums(ctx context.Context, p *plan) (in []contribution, 
 		if err != nil {
 			return nil, nil, rest[0].wrapError(err)
 		}
-		if lacksPart, err := g.lacksPartOfFile(p, rest[:n], omitted); err != nil {
+		if isLeftOut, err := g.leavesOutFile(p, rest[:n], omitted); err != nil {
 			return nil, nil, rest[0].wrapError(err)
-		} else if lacksPart {
+		} else if isLeftOut {
 			own, omitted = nil, leaveOut(rest[:n], omitted)
 		}
 		in, omissions, rest = append(in, own...), append(omissions, omitted...), rest[n:]

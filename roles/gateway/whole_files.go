@@ -15,10 +15,10 @@ import (
 // began or ended in between, and a window that passed over files would choose cells that no officer has signed.
 // A live patch has no end, so a window may cut it.
 
-// lacksPartOfFile reports whether a patient must be left out of an answer for research, because it would have only a part of her
-// file whatever its window: the import has failed, or the segments lack time that is lost, unprovable or suppressed. It declines
-// if the window is at fault. Callers read the sums first, so that an import that begins in between is noticed.
-func (g *Gateway) lacksPartOfFile(p *plan, segments []segment, omissions []record.Omission) (bool, error) {
+// leavesOutFile reports whether a patient must be left out of an answer for research, whatever its window: her import has failed, the
+// segments lack time that is lost, unprovable or suppressed, or she has no analysable epoch and so gives no cover for a rhythm. It
+// declines if the window is at fault. Callers read the sums first, so that an import that begins in between is noticed.
+func (g *Gateway) leavesOutFile(p *plan, segments []segment, omissions []record.Omission) (bool, error) {
 	x := segments[0]
 	if !disclosure.IsResearch(p.query) || p.repeats(x.member) {
 		return false, nil
@@ -37,8 +37,12 @@ func (g *Gateway) lacksPartOfFile(p *plan, segments []segment, omissions []recor
 	if p.query.Proven() && g.ledgerSatisfies(func(s *fsm.State) bool { return runs[0].From < epochAt(s.ProofsFrom()) }) {
 		return true, nil
 	}
-	if err := g.checkWindow(p, x.member, store.Run{From: runs[0].From, To: runs[len(runs)-1].To}); err != nil {
+	file := store.Run{From: runs[0].From, To: runs[len(runs)-1].To}
+	if err := g.checkWindow(p, x.member, file); err != nil {
 		return false, err
+	}
+	if sums, err := g.Store.RecordedBeats(x.id, file.From, file.To); err != nil || sums.Analysable == 0 && !g.repeatsPooled(p.query, x.member) {
+		return true, err
 	}
 	var covered []record.Span
 	for _, x := range segments {
@@ -78,6 +82,14 @@ func (g *Gateway) newestWindowEnd(p *plan) (end int64) {
 // then counted as she was, even if the release that counted her took a part of her file or needed no analysable epoch.
 func (p *plan) repeats(m member) bool {
 	return slices.ContainsFunc(p.twins, func(t twin) bool { return t.cohort == p.query.Record.CohortHash && t.counts(m) })
+}
+
+// repeatsPooled reports whether a released result of the same pooled statistic and cohort counts the patient, as one of 0.11 may.
+func (g *Gateway) repeatsPooled(q *fsm.Query, m member) bool {
+	_, results := g.auditedAbout(m)
+	return slices.ContainsFunc(results, func(r fsm.Query) bool {
+		return !fsm.CountsPatients(r.Record) && r.Record.Statistic == q.Record.Statistic && r.Record.CohortHash == q.Record.CohortHash
+	})
 }
 
 // leaveOut returns the omissions of a patient who is left out. They make the result partial only if a part of her file is lost.

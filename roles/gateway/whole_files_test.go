@@ -162,6 +162,18 @@ func TestEveryPatientOfACellGivesCover(t *testing.T) {
 	})
 }
 
+// Eleven such files and one of AF would give a burden that is hers alone.
+func TestPooledResearchLeavesOutAFileWithoutAnAnalysableEpoch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		short := recordingOf(sinus)
+		short.Beats, short.State = short.Beats[:10], []byte(imported)
+		s := studyWith(t, studyMode{}, short)
+		must.Equal(t, s.answerHours(t, pooledMean, 0, 2).Patients(), 10)
+		s.releaseWithout(t) // as 0.11 did
+		must.Equal(t, s.answerHours(t, pooledMean, 0, 2).Patients(), 11)
+	})
+}
+
 // releaseWithout has the ledger release the last query, with an answer of its own making that lacks some patients.
 func (s study) releaseWithout(t *testing.T, lacks ...record.Pseudonym) {
 	t.Helper()

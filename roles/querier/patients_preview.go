@@ -41,7 +41,10 @@ func (q *Querier) predictUse(f *Forecast) error {
 	if needsAll {
 		whom = "these "
 	}
-	f.UsesUp = report.DescribeUse(whom+report.CountPatients(len(p.plan.Patients))) + "; their recordings outside this window can never be added"
+	f.UsesUp = report.DescribeUse(whom + report.CountPatients(len(p.plan.Patients)))
+	if !q.isOfStudy(rec) {
+		f.UsesUp += "; their recordings outside this window can never be added"
+	}
 	hasAnotherWindow := func(r *fsm.Query) bool {
 		return fsm.CountsPatients(r.Record) && !r.Proven() && r.Record.Window() != rec.Window()
 	}

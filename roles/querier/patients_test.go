@@ -151,7 +151,7 @@ func TestAResultOfPatientsRulesOutASmallCellAndAllowsItsRepeat(t *testing.T) {
 		must.Equal(t, rec.Purpose, "research")
 		must.Equal(t, string(rec.Params), "v1 rr")
 		must.Equal(t, first.Result.Patients.Count, 12)
-		must.Contains(t, printedAs(t, cli.Table, r.q.output(first)), "\nused up ", " these 12 patients for this statistic")
+		must.Contains(t, printedAs(t, cli.Table, r.q.output(first)), "\nused up ", " these 12 patients, for good")
 
 		most, cell := r.request(stat.Patients, "most", 1), "too few patients in a cell: 1, and each needs 10"
 		r.refuses(t, most, "overlaps query "+id, cell, "statnet report "+id)

@@ -23,7 +23,7 @@ var patientsFaults = []Fault{
 	{"a window for research passes over a file", "roles/gateway",
 		"case p.from <= file.From && file.To <= p.to,", "case p.to <= file.From || p.from <= file.From && file.To <= p.to,", "roles/gateway", "TestAWindowChoosesNoFiles"},
 	{"research counts a part of a failed import", "roles/gateway",
-		"} else if lacksPart {", "} else if lacksPart && false {", "roles/gateway", "TestAFailedImportIsLeftOutOfResearch"},
+		"} else if isLeftOut {", "} else if isLeftOut && false {", "roles/gateway", "TestAFailedImportIsLeftOutOfResearch"},
 	{"a patient without figures is cover in a cell", "roles/gateway",
 		"x.window.Analysable > 0 ||", "true ||", "roles/gateway", "TestEveryPatientOfACellGivesCover"},
 	{"the statistic patients omits a pure bigeminy", "roles/gateway",

@@ -44,7 +44,7 @@ func (c *Cluster) ceremonyNote() string {
 	case p == nil:
 		return ""
 	case p.State == contributor.Running:
-		return "Results are checked, not verified, until proofs are set up."
+		return "Until proofs are set up, the gateways answer only patient trends, which are checked and not verified."
 	case p.Invalid != "":
 		return "next for proofs: replace " + p.Invalid + ", which begins a new ceremony; or, once it is repaired, " + run
 	}

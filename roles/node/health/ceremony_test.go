@@ -41,11 +41,11 @@ func TestTheCeremonyIsShown(t *testing.T) {
 		first     response
 		row, note string
 	}{
-		"running":     {says(`{"state":"running","step":9,"steps":43,"waiting_for":"server/s2"}`), "proofs setting up, step 9 of 43, waiting for server/s2", "Results are checked"},
+		"running":     {says(`{"state":"running","step":9,"steps":43,"waiting_for":"server/s2"}`), "proofs setting up, step 9 of 43, waiting for server/s2", "answer only patient trends"},
 		"old history": {says(`{"state":"blocked","reason":"too old"}`), "proofs blocked: too old", "statnet ceremony run keys --since 7d"},
 		"a cheat": {says(`{"state":"stopped","invalid_contribution":"server/s2"}`),
 			"proofs stopped: the contribution of server/s2 is invalid", "next for proofs: replace server/s2"},
-		"no coordinator": {response{err: errors.New("refused")}, "proofs setting up, waiting for verifier/v1: it is unreachable", "Results are checked"},
+		"no coordinator": {response{err: errors.New("refused")}, "proofs setting up, waiting for verifier/v1: it is unreachable", "answer only patient trends"},
 	} {
 		c := reporting(fsmtest.ClusterOf(t, fsmtest.Options{}), tt.first)
 		if got := printed(t, c, cli.Table); !strings.Contains(got, tt.row) || !strings.Contains(got, tt.note) || strings.Contains(got, "ceremony=") {

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -108,5 +109,61 @@ func TestARepeatOfPatientsIsAnsweredAfterThinningAndARestore(t *testing.T) {
 		s.replaceStore(t, func(l *store.Loader) { must.OK(t, l.Load(&dumps)) })
 		_, got = s.figures(t)
 		must.Equal(t, got.Figures, want.Figures)
+	})
+}
+
+func TestPooledResearchIsNotRepeatedWithAnotherFile(t *testing.T) {
+	for name, c := range map[string]struct {
+		epochs int
+		want   record.AnswerOutcome
+	}{"the same file": {2, record.Answered}, "another file": {3, record.DeclinedPolicy}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := studyWith(t, studyMode{}, fileAt(firstEpoch, 2, imported))
+				s.answerHours(t, pooledMean, 0, 2)
+				s.release(t)
+				id := s.id
+				counted, err := s.Store.Counted(eleventh, id)
+				must.OK(t, errors.Join(err, s.Store.Replace(eleventh, []store.PatientBatch{fileAt(firstEpoch, c.epochs, imported)})))
+				must.OK(t, s.Store.SaveCounted(id, map[string][32]byte{eleventh: counted}))
+				must.Equal(t, s.answerHours(t, pooledMean, 0, 3).Outcome, c.want)
+			})
+		})
+	}
+}
+
+func TestPooledResearchIsNotRepeatedFromAStoreThatLacksTheResult(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := studyWith(t, studyMode{}, fileAt(firstEpoch, 2, imported))
+		s.answerHours(t, pooledMean, 0, 2)
+		s.release(t)
+		s.replaceStore(t, func(l *store.Loader) {
+			recordings := tenRecordings(sinus)
+			recordings[eleventh] = fileAt(firstEpoch, 2, imported)
+			_, err := l.Append(recordings)
+			must.OK(t, err)
+		})
+		must.Equal(t, s.answerHours(t, pooledMean, 0, 2).Outcome, record.DeclinedPolicy)
+		must.Contains(t, s.logs.String(), "has been replaced or lost")
+	})
+}
+
+// The other half of such a result may have only one patient with an analysable epoch.
+func TestAResultOfTheLastReleaseIsNotSplit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := studyOf(t, studyMode{}, fsm.Version, 10, tenRecordings(sinus))
+		s.figures(t)
+		s.release(t)
+		first, m := s.ledger.l.Query(s.id), s.memberOf(patient)
+		sums, err := s.Store.RecordedBeats(patient, 0, firstEpoch+24)
+		must.OK(t, err)
+		figures, err := figuresDigest(sums.Totals, perPatient)
+		must.OK(t, err)
+		half := &fsm.Query{Patients: first.Patients[:5]}
+		must.OK(t, s.checkSplit(half, m, figures))
+
+		must.OK(t, s.Store.SaveCounted(first.ID, map[string][32]byte{patient: figures})) // as 0.11 stored it
+		must.Contains(t, fmt.Sprint(s.checkSplit(half, m, figures)), "statnet 0.11 answered query")
+		s.figures(t) // the repeat
 	})
 }
