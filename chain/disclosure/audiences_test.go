@@ -102,7 +102,7 @@ func TestCellsAreAuditedTogether(t *testing.T) {
 	total.Add(patient(0), Span{24, 25})
 	h := NewHistory()
 	h.AddResult(doctor, total, false)
-	a := &audit{query: &fsm.Query{Querier: doctor, Minimum: 3}, history: h, readers: []Reader{{Name: doctor, K: 3, KnownBefore: knowsNoPatient}}}
+	a := &audit{query: &fsm.Query{Record: new(record.Query), Querier: doctor, Minimum: 3}, history: h, readers: []Reader{{Name: doctor, K: 3, KnownBefore: knowsNoPatient}}}
 	first, second := total.within(Span{0, 12}), total.within(Span{12, 24})
 	must.Equal(t, a.releasableWhole([]Sum{first, second}), []bool{true, false})
 	must.Equal(t, a.releasableWhole([]Sum{second, first}), []bool{true, false})
@@ -148,7 +148,7 @@ func TestSquaresKeepKUniqueSelections(t *testing.T) {
 // squares of a patient who has a gap between recorded epochs.
 func TestAuditWithholdsSquares(t *testing.T) {
 	const grain = record.WindowGrain
-	a := &audit{query: &fsm.Query{Querier: doctor}, history: NewHistory(), readers: []Reader{{Name: doctor, K: 3, KnownBefore: knowsNoPatient}}}
+	a := &audit{query: &fsm.Query{Record: new(record.Query), Querier: doctor}, history: NewHistory(), readers: []Reader{{Name: doctor, K: 3, KnownBefore: knowsNoPatient}}}
 	all, q := patientsIn(Span{0, 12}, 0, 1, 2, 3), &record.Query{To: 12 * grain}
 	must.Equal(t, a.mayReleaseSquares(q, all), true)
 

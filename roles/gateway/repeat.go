@@ -103,11 +103,11 @@ func (g *Gateway) hasFileOf(result *fsm.Query, m member) bool {
 
 // fileDigest returns the digest of a patient's figures in a query's window, whatever its statistic.
 func (g *Gateway) fileDigest(q *fsm.Query, m member) ([32]byte, error) {
-	sums, err := g.Store.RecordedBeats(m.id, epochAt(q.Record.From), epochAt(q.Record.To))
+	sums, err := g.closedBeats(m.id, epochAt(q.Record.From), epochAt(q.Record.To))
 	if err != nil {
 		return [32]byte{}, err
 	}
-	digest, err := figuresDigest(sums.Totals, stat.Spec{Statistic: stat.Patients, Signal: stat.RR})
+	digest, err := figuresDigest(sums, stat.Spec{Statistic: stat.Patients, Signal: stat.RR})
 	return withCover(digest), err
 }
 

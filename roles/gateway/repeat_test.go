@@ -155,9 +155,9 @@ func TestAResultOfTheLastReleaseIsNotSplit(t *testing.T) {
 		s.figures(t)
 		s.release(t)
 		first, m := s.ledger.l.Query(s.id), s.memberOf(patient)
-		sums, err := s.Store.RecordedBeats(patient, 0, firstEpoch+24)
+		sums, err := s.closedBeats(patient, 0, endless)
 		must.OK(t, err)
-		figures, err := figuresDigest(sums.Totals, perPatient)
+		figures, err := figuresDigest(sums, perPatient)
 		must.OK(t, err)
 		half := &fsm.Query{Patients: first.Patients[:5]}
 		must.OK(t, s.checkSplit(half, m, figures))

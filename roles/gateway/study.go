@@ -206,6 +206,6 @@ func (g studyImports) Inspect(patient string) (first int64, isAnalysable bool, e
 	if err != nil || len(runs) == 0 {
 		return 0, false, err
 	}
-	sums, err := g.Store.RecordedBeats(patient, runs[0].From, runs[len(runs)-1].To)
+	sums, err := g.closedBeats(patient, 0, endless)
 	return runs[0].From, sums.Analysable > 0, err
 }

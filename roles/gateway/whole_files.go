@@ -8,6 +8,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/roles/gateway/intake"
+	"statnet/stat"
 	"statnet/store"
 )
 
@@ -37,11 +38,10 @@ func (g *Gateway) leavesOutFile(p *plan, segments []segment, omissions []record.
 	if p.query.Proven() && g.ledgerSatisfies(func(s *fsm.State) bool { return runs[0].From < epochAt(s.ProofsFrom()) }) {
 		return true, nil
 	}
-	file := store.Run{From: runs[0].From, To: runs[len(runs)-1].To}
-	if err := g.checkWindow(p, x.member, file); err != nil {
+	if err := g.checkWindow(p, x.member, store.Run{From: runs[0].From, To: runs[len(runs)-1].To}); err != nil {
 		return false, err
 	}
-	if sums, err := g.Store.RecordedBeats(x.id, file.From, file.To); err != nil || sums.Analysable == 0 && !g.repeatsPooled(p.query, x.member) {
+	if sums, err := g.closedBeats(x.id, 0, endless); err != nil || sums.Analysable == 0 && !g.repeatsPooled(p.query, x.member) {
 		return true, err
 	}
 	var covered []record.Span
@@ -90,6 +90,16 @@ func (g *Gateway) repeatsPooled(q *fsm.Query, m member) bool {
 	return slices.ContainsFunc(results, func(r fsm.Query) bool {
 		return !fsm.CountsPatients(r.Record) && r.Record.Statistic == q.Record.Statistic && r.Record.CohortHash == q.Record.CohortHash
 	})
+}
+
+// closedBeats returns a patient's sums over her recorded epochs in [from, to), as far as they are closed.
+func (g *Gateway) closedBeats(patient string, from, to int64) (stat.Totals, error) {
+	closed, err := g.Store.ClosedThrough(patient)
+	if err != nil || closed <= from {
+		return stat.Totals{}, err
+	}
+	sums, err := g.Store.RecordedBeats(patient, from, min(to, closed))
+	return sums.Totals, err
 }
 
 // leaveOut returns the omissions of a patient who is left out. They make the result partial only if a part of her file is lost.

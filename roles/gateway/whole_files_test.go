@@ -247,3 +247,20 @@ func TestAGatewayMissesAReplacedFileInAnotherWindow(t *testing.T) {
 		must.Equal(t, s.answerHours(t, perPatient, 0, 3).Outcome, record.Answered)
 	})
 }
+
+func TestAFileCountsAfterItsSumsAreThinnedOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := studyWith(t, studyMode{}, fileAt(firstEpoch, 2, imported))
+		must.Equal(t, s.answerHours(t, pooledMean, 0, 2).Patients(), 11)
+		s.release(t)
+		for more := true; more; {
+			var err error
+			more, err = s.Store.Tidy(endOf(firstEpoch).AddDate(0, 0, 100), store.Keep{Hours: true, Runs: true})
+			must.OK(t, err)
+		}
+		must.Equal(t, s.answerHours(t, pooledMean, 0, 3).Patients(), 11)
+		_, isAnalysable, err := studyImports{s.Gateway}.Inspect(eleventh)
+		must.OK(t, err)
+		must.Equal(t, isAnalysable, true)
+	})
+}
