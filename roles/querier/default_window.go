@@ -49,6 +49,17 @@ func (q *Querier) completeWindow(ctx context.Context, ask Request) (Request, err
 // liveGateways returns the gateways of a cohort that have a live patch, by their servers' status. Nothing is known of
 // one that is offline, but research has no result without it.
 func (q *Querier) liveGateways(ctx context.Context, cohort string) (ids []string) {
+	detail := q.serverDetails(ctx)
+	for _, patient := range q.membersOf(cohort) {
+		if g, ok := q.Cluster.GatewayOf(patient); ok && detail[wire.LivePrefix+g.ID] != "" {
+			ids = append(ids, g.ID)
+		}
+	}
+	return unique(ids)
+}
+
+// serverDetails joins the details in the status of the servers that answer.
+func (q *Querier) serverDetails(ctx context.Context) map[string]string {
 	if q.ServerDetail == nil {
 		return nil
 	}
@@ -63,12 +74,7 @@ func (q *Querier) liveGateways(ctx context.Context, cohort string) (ids []string
 	})
 	mu.Lock()
 	defer mu.Unlock()
-	for _, patient := range q.membersOf(cohort) {
-		if g, ok := q.Cluster.GatewayOf(patient); ok && detail[wire.LivePrefix+g.ID] != "" {
-			ids = append(ids, g.ID)
-		}
-	}
-	return unique(ids)
+	return maps.Clone(detail)
 }
 
 // withDefaultWindow gives a request for research that has no window the one that has a study's whole recordings.

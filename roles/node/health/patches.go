@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"statnet/chain"
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/roles/node"
@@ -65,6 +66,13 @@ func FetchPatches(ctx context.Context, n *node.Node) (*Patches, error) {
 		err = errors.Join(err, p.unverified[id])
 	}
 	return p, err
+}
+
+// ReportsUnder returns the reports for n that it can read now, under the roster in its open copy of the ledger.
+func ReportsUnder(ctx context.Context, n *node.Node, ledger *chain.Follower) []Patch {
+	var r Roster
+	_ = r.takeFrom(n)(ledger) // it never fails
+	return r.Open(fetchRelays(ctx, n, r.cluster.Servers), n.Key, n.Origin).Patches
 }
 
 // fetchRelays asks all servers at once for the reports that gateways have encrypted for n.

@@ -34,6 +34,7 @@ type PatchState struct {
 	// are not the true dates of a study's file that was moved. Both are zero unless a study's gateway has dated the file.
 	ImportFrom time.Time `json:"import_from,omitzero"`
 	ImportTo   time.Time `json:"import_to,omitzero"`
+	Redated    bool      `json:"redated,omitempty"` // the stored recording was moved, or had no date
 
 	// Encrypted is nil unless a Bluetooth link is up and not idle.
 	Encrypted *bool `json:"encrypted,omitempty"`

@@ -23,6 +23,9 @@ type sampledData struct {
 
 // WriteFHIR writes the courses as a FHIR R4 bundle. For subject, see [Input.WriteFHIR].
 func (all Courses) WriteFHIR(w io.Writer, h BundleHeader, subject string) error {
+	if all.RedatedWarnings() != nil {
+		return ErrRedated
+	}
 	empty, report, err := h.begin()
 	if err != nil {
 		return err
