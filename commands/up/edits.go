@@ -169,7 +169,7 @@ type merge struct {
 	changed, kept, unlisted []string // patients
 }
 
-// of returns the present patches with the edits of the asked ones, and updates the base. It removes no patch.
+// of returns the present patches with the edits of the asked ones, and updates the base. It removes a patch only if it [merge.isMisplaced].
 func (m *merge) of(asked, present []config.Patch) []config.Patch {
 	present = slices.Clone(present)
 	for _, p := range asked {
@@ -203,12 +203,30 @@ func (m *merge) of(asked, present []config.Patch) []config.Patch {
 		}
 		m.base.Sources[p.Patient] = agreed{text, textOf(p.Source)}
 	}
-	for _, p := range present {
-		if indexOf(asked, p.Patient) < 0 {
+	for _, p := range slices.Clone(present) {
+		switch i := indexOf(present, p.Patient); {
+		case indexOf(asked, p.Patient) >= 0:
+		case m.isMisplaced(p, slices.Delete(slices.Clone(present), i, i+1)):
+			present, m.changed, m.base.Edited = slices.Delete(present, i, i+1), append(m.changed, p.Patient), m.edited
+			m.base.Sources[p.Patient] = agreed{} // a missing entry would stand for the first source
+		default:
 			m.kept = append(m.kept, p.Patient)
 		}
 	}
 	return present
+}
+
+// isMisplaced reports whether the YAML file has dropped a patch whose file is now that of another, or is gone, as after
+// the correction of a pseudonym. The gateway takes the recording from her if it imports that for another patient.
+func (m *merge) isMisplaced(p config.Patch, others []config.Patch) bool {
+	if textOf(p.Source) != m.base.Sources[p.Patient].Written || m.edited.Before(m.base.Edited) {
+		return false
+	}
+	hers, err := filesource.Identify(p.Source)
+	return errors.Is(err, fs.ErrNotExist) || slices.ContainsFunc(others, func(other config.Patch) bool {
+		id, err := filesource.Identify(other.Source)
+		return err == nil && id.MayEqual(hers)
+	})
 }
 
 func (m *merge) report(n *config.Node, c *console) {

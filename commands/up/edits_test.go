@@ -142,7 +142,6 @@ func TestAFaultyFileChangesNoPatchAndStopsNoNode(t *testing.T) {
 		"queriesr":                             {"queriers", "queriesr"},
 		"it describes other.example":           {"home.example", "other.example"},
 		"lacks the patches of b":               {", " + patchOfB, ""},
-		"is also the recording of a":           {"b.txt", "a.txt"},
 		"patient admit PATIENT --gateway gw-1": {"c], patches: [", "c, d], patches: [{id: f4, patient: d, source: {kind: rr, file: new.txt}}, "},
 	} {
 		s := newEditedStudy(t)
@@ -183,6 +182,14 @@ func TestAnOutdatedFileUndoesNothing(t *testing.T) {
 		s.edit(s.o.file, "new.txt", "b.txt")
 		s.expect("a a.txt 2019, b new.txt 0001", isKept)
 	})
+}
+
+func TestACorrectedPseudonymLeavesNoPatchBehind(t *testing.T) {
+	s := newEditedStudy(t)
+	s.edit(s.o.file, "patient: b", "patient: c")
+	s.expect("a a.txt 2019, c b.txt 0001", "the patches of c, b are taken")
+	s.edit(s.o.file, "patient: c", "patient: b")
+	s.expect(asAtFirst, "the patches of b, c are taken")
 }
 
 func TestALatePatchTakesNoOtherPatientsID(t *testing.T) {

@@ -52,6 +52,9 @@ func (g *Gateway) patchStates() (out []health.PatchState) {
 		if why := g.committer.abandonCause(latest[id]); why != nil && !s.Waits() && s.Withheld == "" {
 			s.State = health.OmittedPrefix + why.Error()
 		}
+		if state, err := g.Store.State(id); err == nil && g.Config.InResearchFolder {
+			s.Redated = intake.IsRedated(state)
+		}
 		s.LastBeat = heartbeats[id]
 		out = append(out, s)
 	}

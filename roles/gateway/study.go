@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -138,30 +139,58 @@ func (g *Gateway) auditedAbout(m member) (isOpen bool, results []fsm.Query) {
 }
 
 // roomFor returns the time in which a patient's new recording can be proven and queried. The age is limited without
-// proofs too, so that no true date of the past reaches the ledger.
+// proofs too, so that no true date of the past reaches the ledger, unless those of the other recordings have.
 func (g studyImports) roomFor(patient string) (intake.Room, error) {
 	now, grain := g.Config.Clock.Now(), max(g.researchGrain(), 1)
 	hourAfter := func(age time.Duration) int64 {
 		return now.Add(time.Hour-age).Truncate(time.Hour).Unix() / record.WindowGrain
 	}
-	maxAge, proofsFrom := fsm.MaxSampleAge, int64(0)
+	maxAge, proofsFrom, needsProofs := fsm.MaxSampleAge, int64(0), g.Config.AutomaticProofs
 	g.Ledger.View(func(s *fsm.State) {
 		if s.Proofs() {
-			maxAge, proofsFrom = config.MaxCeremonyAge, epochAt(s.ProofsFrom()+record.WindowGrain-1)
+			maxAge, proofsFrom, needsProofs = config.MaxCeremonyAge, epochAt(s.ProofsFrom()+record.WindowGrain-1), true
 		} else if g.Config.AutomaticProofs {
 			maxAge = safeAge
 		}
 	})
 	newest, err := g.Store.LastSample()
-	earliest := max(hourAfter(maxAge), (proofsFrom+grain-1)/grain*grain, newest+1, g.committer.since.Load())
+	earliest := max((proofsFrom+grain-1)/grain*grain, newest+1, g.committer.since.Load())
 	for _, s := range g.stays() {
 		if s.id == patient {
 			earliest = max(earliest, s.From)
 		}
 	}
 	passed := now.Unix()/record.WindowGrain - 2 // a query's default window leaves the gateways that time
-	return intake.Room{Earliest: earliest, Preferred: hourAfter(safeAge), Passed: passed / grain * grain}, err
+	room := intake.Room{Earliest: max(earliest, hourAfter(maxAge)), Preferred: hourAfter(safeAge), Passed: passed / grain * grain}
+	if err != nil || needsProofs {
+		return room, err
+	}
+	room.Demanded = g.demandedWindow(earliest)
+	studyFrom := g.Config.Created.Add(-fsm.MaxSampleAge-time.Hour).Unix()/record.WindowGrain - 2*grain
+	for _, other := range g.assignedIDs() {
+		runs, _ := g.Store.Recorded(other, 0, endless) // no result has a patient whose rows are damaged
+		if other != patient && len(runs) > 0 && earliest <= runs[0].From && runs[0].From < studyFrom {
+			room.Kept = store.Run{From: min(runs[0].From, cmp.Or(room.Kept.From, runs[0].From)), To: max(runs[len(runs)-1].To, room.Kept.To)}
+		}
+	}
+	return room, nil
 }
+
+// demandedWindow returns the epochs from earliest on that all results of the statistic patients have. Without proofs the
+// verifiers allow no other window for a cohort that shares patients with such a result.
+func (g *Gateway) demandedWindow(earliest int64) (w store.Run) {
+	g.Ledger.View(func(s *fsm.State) {
+		for _, q := range s.ReleasedQueries(0) {
+			if to := epochAt(q.Record.To); fsm.CountsPatients(q.Record) {
+				w = store.Run{From: max(w.From, earliest, epochAt(q.Record.From)), To: min(to, cmp.Or(w.To, to))}
+			}
+		}
+	})
+	return w
+}
+
+// Patients implements [intake.Study].
+func (g studyImports) Patients() ([]string, error) { return g.Store.Patients() }
 
 // Replace implements [intake.Study].
 func (g studyImports) Replace(patient string, first int64, recording []store.PatientBatch) error {

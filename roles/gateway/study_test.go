@@ -33,6 +33,7 @@ type hospital struct {
 	skipped atomic.Int64 // nanoseconds
 	sources map[string]config.Source
 	isWard  bool
+	created time.Time
 	stop    func() error
 }
 
@@ -65,6 +66,7 @@ func inEveryHospital(t *testing.T, test func(t *testing.T, h *hospital)) {
 func (h *hospital) write(patient string, beats int) {
 	rr := 600_000 / beats
 	text := "RR (ms)\n" + strings.Repeat(fmt.Sprintf("%d\n%d\n", rr-10, rr+10), beats/2-1)
+	text += strings.Repeat("\n", int(patient[len(patient)-1]-'0')) // no two patients have the same file
 	h.sources[patient] = config.Source{Kind: config.SourceRR, File: testkit.Write(h.t, filepath.Join(h.dir, patient+".txt"), text), Start: trueStart}
 }
 
@@ -77,6 +79,7 @@ func (h *hospital) start() {
 	must.OK(h.t, h.stop())
 	cfg := h.config()
 	cfg.Cluster, cfg.Clock, cfg.InResearchFolder = h.inForce(), clockOf(h.now), !h.isWard
+	cfg.Created = h.created
 	for id, source := range h.sources {
 		cfg.Patches = append(cfg.Patches, config.Patch{ID: "f-" + id, Patient: id, Source: source})
 	}
@@ -264,7 +267,7 @@ func TestALateFileWaitsUntilItsTimeHasPassed(t *testing.T) {
 	inHospital(t, true, func(h *hospital) {
 		t, late := h.t, h.sources[patient]
 		delete(h.sources, patient)
-		h.sources["p-0002"] = config.Source{Kind: config.SourceRR, File: late.File, Start: h.now().Add(-30 * time.Minute)}
+		h.sources["p-0002"] = config.Source{Kind: config.SourceRR, File: h.sources["p-0002"].File, Start: h.now().Add(-30 * time.Minute)}
 		h.up()
 		late.Start = h.now().Add(2*time.Hour).AddDate(0, 0, -1000)
 		h.sources[patient] = late

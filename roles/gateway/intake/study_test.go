@@ -28,6 +28,13 @@ func (*openStudy) IsStudy() bool                                      { return t
 func (*openStudy) IsUnprovable(context.Context, string) (bool, error) { return false, nil }
 func (*openStudy) Inspect(string) (int64, bool, error)                { return 0, true, nil }
 
+func (*openStudy) Patients() ([]string, error) { return nil, nil }
+
+// lateClock shows a time after every recording.
+type lateClock struct{ Clock }
+
+func (lateClock) Now() time.Time { return time.UnixMicro(endOfTime) }
+
 func (s *openStudy) Admit(context.Context, string) (Room, error) {
 	return Room{Earliest: firstFree + s.earliest}, nil
 }
@@ -45,7 +52,7 @@ func (s *openStudy) Replace(_ string, _ int64, recording []store.PatientBatch) e
 func (s *openStudy) run(t *testing.T, src config.Source, state []byte) (warning string, resumed []store.PatientBatch) {
 	t.Helper()
 	s.recording = nil
-	source := studySource{&fileSource{cfg: src, log: slog.New(slog.DiscardHandler)}, s, patient, func(store.PatientBatch) {}}
+	source := studySource{&fileSource{cfg: src, log: slog.New(slog.DiscardHandler)}, s, patient, &Collector{cfg: Config{Clock: lateClock{}}}}
 	must.OK(t, source.Run(t.Context(), state, func(b store.PatientBatch) error { resumed = append(resumed, b); return nil }))
 	var st PatchStatus
 	source.addStatus(&st)
