@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -53,20 +54,27 @@ func TestAnAuditedAnswerWaitsForAnImport(t *testing.T) {
 func TestSumsWaitForTheCeremony(t *testing.T) {
 	const tooOld = config.MaxCeremonyAge + time.Minute
 	for name, tt := range map[string]struct {
-		individual, automatic bool
-		age                   time.Duration
-		want                  record.AnswerOutcome
+		individual, automatic, isOneComputer bool
+		age                                  time.Duration
+		want                                 record.AnswerOutcome
 	}{
-		"research":                      {false, true, time.Hour, record.DeclinedImporting},
-		"care":                          {true, true, time.Hour, record.DeclinedImporting},
-		"no setup is planned":           {false, false, time.Hour, record.Answered},
-		"research, and it cannot begin": {false, true, tooOld, record.DeclinedImporting},
-		"care, and it cannot begin":     {true, true, tooOld, record.Answered},
+		"research":                            {false, true, true, time.Hour, record.DeclinedImporting},
+		"care":                                {true, true, true, time.Hour, record.DeclinedImporting},
+		"no setup is planned":                 {false, false, false, time.Hour, record.Answered},
+		"it cannot begin on several machines": {true, true, false, tooOld, record.DeclinedImporting},
+		"it cannot begin on one computer":     {false, true, true, tooOld, record.Answered},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := studyOf(t, studyMode{individual: tt.individual}, fsm.Version, 10, tenRecordings(sinus))
 				s.askPatients(t)
+				cluster := *s.Config.Cluster
+				cluster.Servers, cluster.Verifiers = slices.Clone(cluster.Servers), slices.Clone(cluster.Verifiers)
+				if !tt.isOneComputer {
+					cluster.Servers[0].Address, cluster.Servers[1].Address = "a.example:7100", "b.example:7100"
+					cluster.Verifiers[0].Address = "a.example:7000"
+				}
+				s.Config.Cluster = &cluster
 				s.Config.AutomaticProofs, s.Config.Created = tt.automatic, s.Config.Clock.Now().Add(-tt.age)
 				must.Equal(t, s.answered(t).Outcome, tt.want)
 				must.Equal(t, len(s.sent()) > 0, tt.want == record.Answered)

@@ -126,7 +126,7 @@ func figuresDigest(t stat.Totals, spec stat.Spec) ([32]byte, error) {
 	return sha256.Sum256(data), err
 }
 
-// twin is another audited query of the statistic patients with the same window.
+// twin is another query for research with the same statistic and window.
 type twin struct {
 	id       record.Hash
 	isProven bool
@@ -140,7 +140,7 @@ func (t twin) counts(m member) bool { return slices.Contains(t.patients, m.pseud
 // twinsOf returns the twins of q that are released, and those that may still be.
 func (g *Gateway) twinsOf(q *fsm.Query) (released, open []twin) {
 	isTwin := func(other *fsm.Query) bool {
-		return other.ID != q.ID && other.Audited() && fsm.CountsPatients(other.Record) && other.Record.Window() == q.Record.Window()
+		return other.ID != q.ID && disclosure.IsResearch(other) && other.Record.Statistic == q.Record.Statistic && other.Record.Window() == q.Record.Window()
 	}
 	g.Ledger.View(func(s *fsm.State) {
 		for _, other := range s.ReleasedQueries(0) {

@@ -114,9 +114,9 @@ func TestARepeatOfPatientsIsAnsweredAfterThinningAndARestore(t *testing.T) {
 
 func TestPooledResearchIsNotRepeatedWithAnotherFile(t *testing.T) {
 	for name, c := range map[string]struct {
-		epochs int
+		epochs epochOfBeats
 		want   record.AnswerOutcome
-	}{"the same file": {2, record.Answered}, "another file": {3, record.DeclinedPolicy}} {
+	}{"the same file": {sinus, record.Answered}, "another file": {epochOfBeats{rr: [2]int32{580, 620}}, record.DeclinedPolicy}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := studyWith(t, studyMode{}, fileAt(firstEpoch, 2, imported))
@@ -124,7 +124,9 @@ func TestPooledResearchIsNotRepeatedWithAnotherFile(t *testing.T) {
 				s.release(t)
 				id := s.id
 				counted, err := s.Store.Counted(eleventh, id)
-				must.OK(t, errors.Join(err, s.Store.Replace(eleventh, []store.PatientBatch{fileAt(firstEpoch, c.epochs, imported)})))
+				next := recordingOf(c.epochs, c.epochs)
+				next.State = []byte(imported)
+				must.OK(t, errors.Join(err, s.Store.Replace(eleventh, []store.PatientBatch{next})))
 				must.OK(t, s.Store.SaveCounted(id, map[string][32]byte{eleventh: counted}))
 				must.Equal(t, s.answerHours(t, pooledMean, 0, 3).Outcome, c.want)
 			})

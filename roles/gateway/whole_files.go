@@ -38,10 +38,14 @@ func (g *Gateway) leavesOutFile(p *plan, segments []segment, omissions []record.
 	if p.query.Proven() && g.ledgerSatisfies(func(s *fsm.State) bool { return runs[0].From < epochAt(s.ProofsFrom()) }) {
 		return true, nil
 	}
-	if err := g.checkWindow(p, x.member, store.Run{From: runs[0].From, To: runs[len(runs)-1].To}); err != nil {
+	file := store.Run{From: runs[0].From, To: runs[len(runs)-1].To}
+	if isOutside := file.To <= p.from || p.to <= file.From; isOutside && !fsm.CountsPatients(p.query.Record) && g.hasLivePatch() {
+		return true, nil // one old file must not end a ward's daily report
+	}
+	if err := g.checkWindow(p, x.member, file); err != nil {
 		return false, err
 	}
-	if sums, err := g.closedBeats(x.id, 0, endless); err != nil || sums.Analysable == 0 && !g.repeatsPooled(p.query, x.member) {
+	if sums, err := g.closedBeats(x.id, 0, endless); err != nil || sums.Analysable == 0 {
 		return true, err
 	}
 	var covered []record.Span
@@ -78,18 +82,10 @@ func (g *Gateway) newestWindowEnd(p *plan) (end int64) {
 	return max(end, p.to)
 }
 
-// repeats reports whether a released result of the statistic patients has this cohort and window, and counts the patient. She is
+// repeats reports whether a released result has this statistic, cohort and window, and counts the patient. She is
 // then counted as she was, even if the release that counted her took a part of her file or needed no analysable epoch.
 func (p *plan) repeats(m member) bool {
 	return slices.ContainsFunc(p.twins, func(t twin) bool { return t.cohort == p.query.Record.CohortHash && t.counts(m) })
-}
-
-// repeatsPooled reports whether a released result of the same pooled statistic and cohort counts the patient, as one of 0.11 may.
-func (g *Gateway) repeatsPooled(q *fsm.Query, m member) bool {
-	_, results := g.auditedAbout(m)
-	return slices.ContainsFunc(results, func(r fsm.Query) bool {
-		return !fsm.CountsPatients(r.Record) && r.Record.Statistic == q.Record.Statistic && r.Record.CohortHash == q.Record.CohortHash
-	})
 }
 
 // closedBeats returns a patient's sums over her recorded epochs in [from, to), as far as they are closed.

@@ -8,6 +8,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/roles/gateway/intake"
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/must"
@@ -102,6 +103,15 @@ func TestAProfileForResearchDividesNoFile(t *testing.T) {
 		s := studyWith(t, studyMode{}, fileAt(firstHour+22, 4, imported))
 		must.Equal(t, s.answerHours(t, stat.Spec{Statistic: stat.Profile, Signal: stat.RR, Cells: 7}, 0, 3).Outcome, record.DeclinedPolicy)
 		must.Contains(t, s.logs.String(), "a profile would divide the file")
+	})
+}
+
+func TestAnOldFileStopsNoPooledResearchOfAWard(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := studyWith(t, studyMode{}, fileAt(firstHour+24, 2, imported))
+		s.collector = fakeCollector{collector: s.collector, status: intake.Status{Patches: []intake.PatchStatus{{Patient: patient, State: intake.Running}}}}
+		must.Equal(t, s.answerHours(t, pooledMean, 0, 2).Patients(), 10)
+		must.Equal(t, s.answerHours(t, perPatient, 0, 2).Outcome, record.DeclinedWindow)
 	})
 }
 

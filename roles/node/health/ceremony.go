@@ -48,5 +48,5 @@ func (c *Cluster) ceremonyNote() string {
 	case p.Invalid != "":
 		return "next for proofs: replace " + p.Invalid + ", which begins a new ceremony; or, once it is repaired, " + run
 	}
-	return "next for proofs: keep all data queryable without proofs, or turn them on with " + run
+	return "next for proofs: keep all data queryable without proofs, by proofs: {ceremony: manual} in each gateway's node.yaml, or turn them on with " + run
 }
