@@ -115,7 +115,7 @@ var layers = []struct {
 	// The querier returns facts. The words and the exit code are chosen above it, so it has neither internal/cli nor explain.
 	{"roles/querier/failure", []string{"stat", "config", "chain/fsm", "chain/record", reports}},
 	{"roles/querier", []string{"roles/querier/failure", "stat", "crypto/...", "chain/...", "wire", "config", "internal/disk", reports,
-		"roles/node", "roles/node/clock", "roles/node/grants", "roles/node/proofkeys", "roles/node/quorum", "roles/node/strap"}},
+		"roles/node", "roles/node/health", "roles/node/clock", "roles/node/grants", "roles/node/proofkeys", "roles/node/quorum", "roles/node/strap"}},
 
 	// In the laboratory, the virtual radio plays heart signals without knowing the receiver, and the
 	// list of attacks does not import the doubles that perform them.

@@ -3,7 +3,7 @@ package intake
 import (
 	"time"
 
-	"statnet/chain/fsm"
+	"statnet/roles/node/filesource"
 	"statnet/store"
 )
 
@@ -37,7 +37,7 @@ func (r Room) place(start time.Time, length time.Duration) int64 {
 		for first < r.Preferred && first+step+epochs <= r.Passed {
 			first += step
 		}
-	case max(r.Kept.To, first+epochs)-min(r.Kept.From, first) > fsm.MaxProofEpochs-2*epochsPerDay: // a window may have whole days
+	case max(r.Kept.To, first+epochs)-min(r.Kept.From, first) > filesource.MaxWindow.Microseconds()/microsPerEpoch-2*epochsPerDay: // a window may have whole days
 		first -= stepsOver(first - r.Kept.From)
 		first += stepsOver(r.Kept.From - first)
 	}
