@@ -335,8 +335,8 @@ func TestAVerifiersRefusalsOfPatientsAreToldApart(t *testing.T) {
 
 	p, err := r.q.newDraft(ask, r.q.anyServer())
 	must.OK(t, err)
-	err = r.q.planError(t.Context(), p.record, &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P3", Text: "too few patients have nearly all of the recorded time"})
-	checkError(t, err, cli.Refused, "nothing was used up", "next:  query a window in which the patients recorded about equally long")
+	err = r.q.planError(t.Context(), p.record, &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P3", Text: "too few of the patients are unknown to a reader"})
+	checkError(t, err, cli.Refused, "nothing was used up", "next:  query a cohort with more patients")
 }
 
 func TestPatientsNamesTheGatewayThatItAwaits(t *testing.T) {

@@ -37,7 +37,7 @@ func aboutPatients(kind failure.Kind, _ error) wording {
 		w.terminal.What = "plan the query: too few patients"
 		return w
 	case failure.TooLittleCover:
-		const next = "query a window in which the patients recorded about equally long, or a cohort with more patients whom no querier may name"
+		const next = "query a cohort with more patients whom no querier may name"
 		w := refusal(k.Refusal, next, next)
 		w.terminal.What = k.Operation + ": " + refusedOverlap
 		w.terminal.Cause += nothingUsedUp
