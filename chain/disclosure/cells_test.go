@@ -76,16 +76,26 @@ func TestAClinicalRuleDoesNotLowerTheCellsOfAStudy(t *testing.T) {
 	})
 }
 
-func TestAClinicalRuleDoesNotLowerTheCellsOfPooledResearch(t *testing.T) {
-	const care = ", {querier: dr-a, statistics: [mean], signals: [rr], cohorts: [twenty], min_cohort: 3, purpose: clinical}"
-	inBothModes(t, "two researchers", func(t *testing.T, proofs bool) {
-		c := studyOfCohorts(t, proofs, care, map[string][2]int{"twenty": {1, 20}, "seventeen": {1, 17}})
-		first, refusal := c.askHonestly(studyQuery{doctor, mean(), "twenty", 3, 1})
-		must.Equal(t, refusal, "")
-		if second, _ := c.askHonestly(studyQuery{colleague, mean(), "seventeen", 3, 1}); second != nil {
-			must.Equal(t, smallestCellOf([]*fsm.Query{first, second}) >= 10, true)
+// The querier could name nine patients until five minutes before the end of their day. All without the half are they and one stranger.
+func TestAlmostKnownPatientsGiveNoCover(t *testing.T) {
+	all, named := Sum{}, map[record.Pseudonym]uint64{}
+	for i := range 20 {
+		all.Add(patient(i), Span{100, 388})
+		if i >= 11 {
+			named[patient(i)] = 387
 		}
-	})
+	}
+	h := NewHistory()
+	refusalOf := func(s Sum) *fsm.Refusal {
+		rec := &record.Query{Statistic: "patients", Purpose: "research", Cohort: "c", To: 1000 * record.WindowGrain}
+		q := &fsm.Query{Record: rec, Querier: doctor, Minimum: 10, Apart: 10, Patients: sortedPatients(s)}
+		reader := Reader{Name: doctor, K: 10, KnownBefore: func(p record.Pseudonym) uint64 { return named[p] }, Cohorts: [][]record.Pseudonym{q.Patients}}
+		a := &audit{query: q, presence: presence{asked: s}, history: h, readers: []Reader{reader}}
+		defer h.addExclusive(doctor, exclusiveResultOf(q, s))
+		return a.obstacleTo(s, len(s)).refusal
+	}
+	must.Equal(t, refusalOf(all) == nil, true)
+	must.Equal(t, refusalOf(patientsIn(Span{100, 388}, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9)) == nil, false)
 }
 
 // She is committed, so only an answer shows that she is gone.

@@ -24,7 +24,7 @@ func (g *Gateway) checkRepeat(p *plan, all []contribution) error {
 	case !disclosure.IsResearch(q):
 		return nil
 	case !fsm.CountsPatients(q.Record):
-		return g.checkSameFiles(q, all)
+		return g.checkPooledFiles(p, all)
 	}
 	figures, digests := map[string][32]byte{}, map[string][32]byte{}
 	for _, x := range all { // a patient has only one segment
@@ -55,8 +55,7 @@ func (g *Gateway) checkSplit(q *fsm.Query, m member, figures [32]byte) error {
 	isOutside := func(p record.Pseudonym) bool { return !slices.Contains(q.Patients, p) }
 	_, results := g.auditedAbout(m)
 	for _, earlier := range results {
-		stored, err := g.Store.Counted(m.id, earlier.ID)
-		if err == nil && stored == figures && slices.ContainsFunc(earlier.IncludedPatients(), isOutside) {
+		if disclosure.IsResearch(&earlier) && g.isOfLastRelease(&earlier, m, figures) && slices.ContainsFunc(earlier.IncludedPatients(), isOutside) {
 			return decline(record.DeclinedPolicy, "statnet 0.11 answered query %x, whose patients may therefore give no cover: "+
 				"query a cohort that has all of them, or none", earlier.ID[:8])
 		}
@@ -64,12 +63,25 @@ func (g *Gateway) checkSplit(q *fsm.Query, m member, figures [32]byte) error {
 	return nil
 }
 
-// checkSameFiles declines a pooled answer without proofs if an earlier result may have another file of a patient, as after a restore.
-func (g *Gateway) checkSameFiles(q *fsm.Query, all []contribution) error {
-	if q.Proven() {
-		return nil
+// isOfLastRelease reports whether 0.11 has answered for a patient's stored recording. It stored the digest of her figures
+// for the statistic patients, and none for a pooled one. A deletion takes the digests too, but leaves the answers.
+func (g *Gateway) isOfLastRelease(result *fsm.Query, m member, figures [32]byte) bool {
+	stored, err := g.Store.Counted(m.id, result.ID)
+	_, isAnswered, errAnswer := g.Store.Answer(result.ID)
+	absent, errAbsent := g.Store.Absent(m.id)
+	if cmp.Or(err, errAnswer, errAbsent) != nil {
+		return false
 	}
-	digests := map[string][32]byte{}
+	if fsm.CountsPatients(result.Record) {
+		return stored == figures && stored != [32]byte{}
+	}
+	return stored == [32]byte{} && isAnswered && absent.Erased == 0
+}
+
+// checkPooledFiles stores a digest of each file in a pooled answer. Without proofs it declines if an earlier result may have
+// another file of a patient, as after a restore.
+func (g *Gateway) checkPooledFiles(p *plan, all []contribution) error {
+	q, digests := p.query, map[string][32]byte{}
 	for _, x := range all {
 		state, err := g.Store.State(x.id)
 		if err != nil {
@@ -80,8 +92,13 @@ func (g *Gateway) checkSameFiles(q *fsm.Query, all []contribution) error {
 		}
 		_, results := g.auditedAbout(x.member)
 		results = slices.DeleteFunc(results, func(r fsm.Query) bool { return !disclosure.IsResearch(&r) })
-		if len(results) > 0 && !slices.ContainsFunc(results, func(r fsm.Query) bool { return g.hasFileOf(&r, x.member) }) {
+		if !q.Proven() && len(results) > 0 && !slices.ContainsFunc(results, func(r fsm.Query) bool { return g.hasFileOf(&r, x.member) }) {
 			return declineReplaced(x.member, results[0].ID)
+		}
+		if p.spec.Statistic == stat.Burden || p.spec.Statistic == stat.Arrhythmia { // only the rhythm needs analysable cover
+			if err := g.checkSplit(q, x.member, [32]byte{}); err != nil {
+				return err
+			}
 		}
 		if digests[x.id], err = g.fileDigest(q, x.member); err != nil {
 			return x.wrapError(err)
@@ -90,15 +107,11 @@ func (g *Gateway) checkSameFiles(q *fsm.Query, all []contribution) error {
 	return g.Store.SaveCounted(q.ID, digests)
 }
 
-// hasFileOf reports whether the store has the file that a result has counted. Of a result of 0.11 it has no digest, but the answer.
+// hasFileOf reports whether the store has the file that a result has counted.
 func (g *Gateway) hasFileOf(result *fsm.Query, m member) bool {
 	stored, err := g.Store.Counted(m.id, result.ID)
-	if err == nil && stored == ([32]byte{}) {
-		_, isAnswered, err := g.Store.Answer(result.ID)
-		return err == nil && isAnswered
-	}
 	digest, errDigest := g.fileDigest(result, m)
-	return err == nil && errDigest == nil && stored == digest
+	return err == nil && errDigest == nil && stored == digest || g.isOfLastRelease(result, m, [32]byte{})
 }
 
 // fileDigest returns the digest of a patient's figures in a query's window, whatever its statistic.

@@ -169,3 +169,21 @@ func TestAResultOfTheLastReleaseIsNotSplit(t *testing.T) {
 		s.figures(t) // the repeat
 	})
 }
+
+func TestPooledResearchIsNotRepeatedAfterAChangeOfSource(t *testing.T) {
+	for _, proofs := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			s := studyWith(t, studyMode{proofs: proofs}, fileAt(firstEpoch, 2, imported))
+			s.answerHours(t, pooledMean, 0, 2)
+			s.releaseWithout(t)
+			must.OK(t, forgettingStore{s.Store, s.Gateway}.Forget(eleventh))
+			_, err := s.Store.Append(store.Batch{eleventh: fileAt(firstHour+22, 4, imported)})
+			must.OK(t, err)
+			s.commitAll(t)
+			must.Equal(t, s.answerHours(t, pooledMean, 0, 2).Outcome, record.DeclinedWindow)
+			if !proofs {
+				must.Equal(t, s.answerHours(t, pooledMean, 0, 3).Outcome, record.DeclinedPolicy)
+			}
+		})
+	}
+}

@@ -21,11 +21,14 @@ import (
 // declines if the window is at fault. Callers read the sums first, so that an import that begins in between is noticed.
 func (g *Gateway) leavesOutFile(p *plan, segments []segment, omissions []record.Omission) (bool, error) {
 	x := segments[0]
-	if !disclosure.IsResearch(p.query) || p.repeats(x.member) {
+	if !disclosure.IsResearch(p.query) {
 		return false, nil
 	}
 	state, err := g.Store.State(x.id)
 	if err != nil || !intake.FromFile(state) {
+		return false, err
+	}
+	if absent, err := g.Store.Absent(x.id); err != nil || absent.Erased == 0 && p.repeats(x.member) { // a deleted file is not repeated
 		return false, err
 	}
 	if !intake.IsImported(state) || g.collector.State(x.id) == intake.Failed && g.IsStudy() { // the stored file is then a former one
@@ -85,7 +88,8 @@ func (g *Gateway) newestWindowEnd(p *plan) (end int64) {
 // repeats reports whether a released result has this statistic, cohort and window, and counts the patient. She is
 // then counted as she was, even if the release that counted her took a part of her file or needed no analysable epoch.
 func (p *plan) repeats(m member) bool {
-	return slices.ContainsFunc(p.twins, func(t twin) bool { return t.cohort == p.query.Record.CohortHash && t.counts(m) })
+	hasGap := slices.ContainsFunc(p.query.Record.Without, func(x record.Gap) bool { return x.Patient == m.pseudonym })
+	return !hasGap && slices.ContainsFunc(p.twins, func(t twin) bool { return t.cohort == p.query.Record.CohortHash && t.counts(m) })
 }
 
 // closedBeats returns a patient's sums over her recorded epochs in [from, to), as far as they are closed.
