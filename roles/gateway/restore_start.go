@@ -55,7 +55,7 @@ func LacksStore(n *config.Node) bool {
 }
 
 // restoreAtStart does what a gateway's restore has left undone, or restores a lost store. It changes the assignments
-// only as [adoptAssignments] does.
+// only if it [mayAdopt] them.
 func restoreAtStart(ctx context.Context, n *node.Node, setup *nodeconfig.Setup) error {
 	if os.Remove(filepath.Join(n.Config.DataDir, backup.NewGatewayFile)) == nil && !HasSnapshot(n.Config) && !AwaitsAssignments(n.Config) {
 		return disk.SyncDir(n.Config.DataDir)
@@ -77,7 +77,12 @@ func restoreAtStart(ctx context.Context, n *node.Node, setup *nodeconfig.Setup) 
 			return err
 		}
 		rereadPatches(n, setup)
-		if err := confirmAssignments(n.Config, deposited); err != nil {
+		if mayAdopt(n.Config, deposited) {
+			_, err = FinishAssignments(n.Config, deposited, true)
+		} else {
+			err = confirmAssignments(n.Config, deposited)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -125,12 +130,17 @@ func fetchNewerAssignments(ctx context.Context, n *node.Node) error {
 	return err
 }
 
+// mayAdopt reports whether a starting gateway may write the list of its deposits into node.yaml. It must be one
+// that statnet up runs, and no entry may be a Bluetooth patch, whose wearer the operator must check first.
+func mayAdopt(n *config.Node, deposited *Assignments) bool {
+	return deposited != nil && nodeconfig.IsResearchGateway(n.Dir) && !slices.ContainsFunc(deposited.Patches, config.Patch.Radio)
+}
+
 // adoptAssignments writes the list of the deposits into an older node.yaml, such as that of a machine's
-// file, and reports whether it has. It does so only for a gateway that statnet up runs, and only if
-// no entry is a Bluetooth patch, whose wearer the operator must check first.
+// file, and reports whether it has.
 func adoptAssignments(n *config.Node, deposited *Assignments) bool {
 	own, err := assignmentsIn(n)
-	if err != nil || own.At.After(deposited.At) || !nodeconfig.IsResearchGateway(n.Dir) || slices.ContainsFunc(deposited.Patches, config.Patch.Radio) {
+	if err != nil || own.At.After(deposited.At) || !mayAdopt(n, deposited) {
 		return false
 	}
 	_, err = FinishAssignments(n, deposited, true)

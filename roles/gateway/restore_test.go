@@ -203,6 +203,19 @@ func TestAGatewayDoesNotStartWithTheListOfAnUnfinishedRestore(t *testing.T) {
 	}
 }
 
+func TestARestoredStudyStartsWithTheLateFilesOfItsDeposits(t *testing.T) {
+	late := []config.Patch{{ID: "late", Patient: "p-0001", Source: config.Source{Kind: config.SourceRR, File: "/recordings/p1.txt"}}}
+	n, setup := besideDeposit(t, func() *Assignments { return &Assignments{Patches: late, Revision: 6} })
+	testkit.Write(t, filepath.Join(n.Config.Dir, "..", nodeconfig.ResearchMark), "")
+	_, err := nodeconfig.EditPatches(n.Config.File, "", func([]config.Patch) ([]config.Patch, error) { return nil, nil })
+	must.OK(t, err)
+	must.OK(t, BeginAssignments(n.Config.DataDir, Assignments{Revision: 5}))
+	testkit.Write(t, filepath.Join(n.Config.DataDir, StoreFile), "no deposit is loaded")
+	must.OK(t, restoreAtStart(t.Context(), n, setup))
+	must.Equal(t, AwaitsAssignments(n.Config), false)
+	must.Equal(t, config.FormatPatches(n.Config.Patches), config.FormatPatches(late))
+}
+
 func TestAStartStoresNewerAssignmentsBeforeItFetchesTheStore(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
