@@ -130,3 +130,10 @@ func TestOtherErrorsStayAsTheyAre(t *testing.T) {
 	must.OK(t, Error(nil))
 	must.Equal(t, *Page(err), Text{What: "The query could not be run", Cause: "disk full"})
 }
+
+func TestThePageNamesTheMinimumThatWorks(t *testing.T) {
+	k := failure.TooFewCounted{Patients: 11, Minimum: 12, Own: &failure.OwnMinimum{Minimum: 12, PolicyMinimum: 10}, Flags: failure.Flags{"--stat patients"}}
+	must.Contains(t, tooFewCounted(k).page.Next, "wait if a recording is still to come", "enter 11 under")
+	k.Flags = failure.Flags{"--stat mean"}
+	must.Equal(t, tooFewCounted(k).page.Next, chooseAnother)
+}

@@ -29,7 +29,7 @@ func lackingMembers(k failure.NoResult) (w wording, ok bool) {
 		w = incomplete(k, awaited)
 	case isShort:
 		w = tooFewCounted(failure.TooFewCounted{Patients: query.Participants(), Minimum: query.Minimum, Own: k.OwnMinimum, Missing: k.Missing,
-			IsFinal: k.OwnMinimum != nil && areGoneForGood(k), Cell: k.Cell, Flags: k.Flags})
+			Cell: k.Cell, Flags: k.Flags})
 	default:
 		return w, false
 	}
@@ -50,10 +50,9 @@ func tooFewCounted(k failure.TooFewCounted) wording {
 	if k.Own != nil && len(k.Own.Absent) > 0 {
 		cause += "; not included: " + report.ListNames(k.Own.Absent)
 	}
-	next := "wait if a recording is still to come; otherwise "
-	if k.IsFinal {
-		next = ""
-	} else if k.IsForecast {
+	const waitOr = "wait if a recording is still to come; otherwise "
+	next, page := waitOr, Text{What: pageRules["P3"], Next: chooseAnother}
+	if k.IsForecast {
 		next = "wait if statnet status shows a gateway that is offline or importing, or if a recording is still to come; otherwise "
 	}
 	switch {
@@ -71,12 +70,16 @@ func tooFewCounted(k failure.TooFewCounted) wording {
 		next += fmt.Sprintf("no query of this cohort can have a result, because %s %s%s", k.Cell.Whose, k.Cell.Why, orOpen(k.Cell))
 	default:
 		next += "query without the others: " + queryCommand(k.Flags, minCohortFlag(k.Patients))
+		if slices.Contains(k.Flags, "--stat "+string(stat.Patients)) { // the form has no minimum for another
+			page = Text{What: fmt.Sprintf("Only %d of the %d patients that this query needs can be counted", k.Patients, k.Minimum),
+				Next: fmt.Sprintf(waitOr+"enter %d under “Accept a result that lacks members”", k.Patients)}
+		}
 	}
 	cause = strings.Join(slices.Concat([]string{cause}, report.DescribeParts(k.Missing), k.CatchingUp), "; ")
 	if len(k.Missing) == 0 && !k.ByStays {
 		cause += "; " + whyAbsent
 	}
-	return wording{Text{Cause: cause + nothingUsedUp, Next: next}, Text{What: pageRules["P3"], Next: chooseAnother}}
+	return wording{Text{Cause: cause + nothingUsedUp, Next: next}, page}
 }
 
 func incomplete(k failure.NoResult, awaited []string) wording {

@@ -51,6 +51,13 @@ func TestPatientsInTheTerminalAndAsCSV(t *testing.T) {
 	}
 }
 
+func TestAStudysHeadlineCountsEveryMemberThatItLacks(t *testing.T) {
+	o := patientsInput(t, tenPatients).Output
+	o.Eligible, o.IsOfStudy, o.Partial = 13, true, &Shortfall{Title: "Partial result: lacks 1 of 13 patients."}
+	o.NotePerPatient(10)
+	must.Equal(t, o.Partial.Title, "Partial result: lacks 3 of 13 patients.")
+}
+
 func TestPatientsAsJSON(t *testing.T) {
 	var got map[string]json.RawMessage
 	must.OK(t, json.Unmarshal([]byte(printedAs(t, cli.JSON, patientsInput(t, tenPatients).Output)), &got))
