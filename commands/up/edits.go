@@ -82,7 +82,11 @@ func (w *ward) applyEdits(named string, now *config.Cluster, c *console) error {
 		return w.compareFile(named, false, c)
 	}
 	file := cmp.Or(named, nodeconfig.RememberedFile(w.dir))
-	if err := w.compareFile(file, true, c); err != nil || file == "" || disk.SameFile(file, filepath.Join(w.dir, originalFile)) {
+	if file == "" {
+		c.progress("to add or replace a recording, name your YAML file: %s -f FILE", nodeconfig.UpCommand(w.dir))
+		return nil
+	}
+	if err := w.compareFile(file, true, c); err != nil || disk.SameFile(file, filepath.Join(w.dir, originalFile)) {
 		return err
 	}
 	err := applyFile(file, w.dir, w.firstSources(), gateways, now, c)
@@ -166,7 +170,7 @@ type merge struct {
 	edited time.Time // when the file was written
 	listed []string  // the gateway's patients on the ledger
 
-	changed, kept, unlisted []string // patients
+	changed, removed, kept, unlisted []string // patients
 }
 
 // of returns the present patches with the edits of the asked ones, and updates the base. It removes a patch only if it [merge.isMisplaced].
@@ -207,7 +211,7 @@ func (m *merge) of(asked, present []config.Patch) []config.Patch {
 		switch i := indexOf(present, p.Patient); {
 		case indexOf(asked, p.Patient) >= 0:
 		case m.isMisplaced(p, slices.Delete(slices.Clone(present), i, i+1)):
-			present, m.changed, m.base.Edited = slices.Delete(present, i, i+1), append(m.changed, p.Patient), m.edited
+			present, m.removed, m.base.Edited = slices.Delete(present, i, i+1), append(m.removed, p.Patient), m.edited
 			m.base.Sources[p.Patient] = agreed{} // a missing entry would stand for the first source
 		default:
 			m.kept = append(m.kept, p.Patient)
@@ -232,6 +236,9 @@ func (m *merge) isMisplaced(p config.Patch, others []config.Patch) bool {
 func (m *merge) report(n *config.Node, c *console) {
 	if len(m.changed) > 0 {
 		c.print("%s: the patches of %s are taken from %s.", n.ID, strings.Join(m.changed, ", "), m.files.File)
+	}
+	if len(m.removed) > 0 {
+		c.print("%s: the patches of %s are removed. Results leave these patients out, unless one has counted them already.", n.ID, strings.Join(m.removed, ", "))
 	}
 	if len(m.kept) > 0 {
 		c.warn("%s: %s lacks the patches of %s, or has others than %s, which may be newer and is kept. To change one, edit it there too; to delete a recording, use statnet patient erase",

@@ -103,6 +103,13 @@ func TestAStudyTakesLateAndReplacedFiles(t *testing.T) {
 	must.Contains(t, string(testkit.Read(t, s.settings)), "# my note")
 }
 
+func TestAStudyThatKnowsNoYAMLFileAsksForIt(t *testing.T) {
+	s := newEditedStudy(t)
+	must.OK(t, os.RemoveAll(filepath.Join(s.o.dir, nodeconfig.PathFile)))
+	s.o.file = ""
+	s.expect(asAtFirst, "to add or replace a recording", " -f FILE")
+}
+
 func TestALoneGatewayTakesTheEditsOfItsFile(t *testing.T) {
 	s := newEditedStudy(t)
 	dir := filepath.Dir(s.settings)
@@ -187,9 +194,9 @@ func TestAnOutdatedFileUndoesNothing(t *testing.T) {
 func TestACorrectedPseudonymLeavesNoPatchBehind(t *testing.T) {
 	s := newEditedStudy(t)
 	s.edit(s.o.file, "patient: b", "patient: c")
-	s.expect("a a.txt 2019, c b.txt 0001", "the patches of c, b are taken")
+	s.expect("a a.txt 2019, c b.txt 0001", "the patches of c are taken", "the patches of b are removed")
 	s.edit(s.o.file, "patient: c", "patient: b")
-	s.expect(asAtFirst, "the patches of b, c are taken")
+	s.expect(asAtFirst, "the patches of b are taken", "the patches of c are removed")
 }
 
 func TestALatePatchTakesNoOtherPatientsID(t *testing.T) {

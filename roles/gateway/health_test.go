@@ -55,3 +55,21 @@ func TestFault(t *testing.T) {
 		}
 	}
 }
+
+// A querier doubts the dates of a gateway that may be a study's.
+func TestAWardWithoutAResidentStillRecordsLive(t *testing.T) {
+	for name, c := range map[string]struct {
+		patches          []intake.PatchStatus
+		isResearch, want bool
+	}{
+		"a patch that waits":      {[]intake.PatchStatus{{State: intake.Waiting}}, true, true},
+		"a ward without a patch":  {nil, false, true},
+		"a study without a patch": {nil, true, false},
+		"a ward with only files":  {[]intake.PatchStatus{{File: true}}, false, false},
+	} {
+		g := &Gateway{Config: Config{InResearchFolder: c.isResearch}, collector: fakeCollector{status: intake.Status{Patches: c.patches}}}
+		if got := g.recordsLive(); got != c.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}

@@ -38,8 +38,7 @@ func (g *Gateway) researchGrain() (epochs int64) {
 
 // IsStudy reports whether the gateway dates its files, and may replace them.
 func (g *Gateway) IsStudy() bool {
-	isLive := func(p intake.PatchStatus) bool { return !p.File }
-	return g.Config.InResearchFolder && g.researchGrain() > 0 && !slices.ContainsFunc(g.collector.Status().Patches, isLive)
+	return g.Config.InResearchFolder && g.researchGrain() > 0 && !g.hasLivePatch()
 }
 
 // awaitLedger blocks until the gateway knows every result, and what an earlier store of it has committed.

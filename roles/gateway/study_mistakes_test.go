@@ -74,6 +74,26 @@ func TestAFileChangesItsPseudonymUntilAResultHasCountedIt(t *testing.T) {
 	})
 }
 
+func TestAPatientWithoutAPatchCountsOnlyIfSheIsInAResult(t *testing.T) {
+	inEveryHospital(t, func(t *testing.T, h *hospital) {
+		h.up()
+		delete(h.sources, second)
+		h.up()
+		h.askAll()
+		a, wrong := h.judged(t)
+		must.OK(t, wrong)
+		must.Equal(t, len(a.AllPatients()), 9)
+	})
+	inHospital(t, false, func(h *hospital) {
+		h.up()
+		h.expectResult()
+		h.release(h.t)
+		delete(h.sources, second)
+		h.up()
+		h.expectResult()
+	})
+}
+
 func TestAListKeepsItsOwnRecentDate(t *testing.T) {
 	inEveryHospital(t, func(t *testing.T, h *hospital) {
 		yesterday := h.now().Add(-24 * time.Hour).Truncate(time.Hour).UTC()

@@ -31,7 +31,7 @@ func (g *Gateway) leavesOutFile(p *plan, segments []segment, omissions []record.
 	if absent, err := g.Store.Absent(x.id); err != nil || absent.Erased == 0 && p.repeats(x.member) { // a deleted file is not repeated
 		return false, err
 	}
-	if !intake.IsImported(state) || g.collector.State(x.id) == intake.Failed && g.IsStudy() { // the stored file is then a former one
+	if !intake.IsImported(state) || g.hasFormerFile(x.member) {
 		return true, nil
 	}
 	runs, err := g.Store.Recorded(x.id, 0, endless)
@@ -56,6 +56,17 @@ func (g *Gateway) leavesOutFile(p *plan, segments []segment, omissions []record.
 		covered = append(covered, record.Subtract(x.span, project(omissions, record.Omission.Span)...)...)
 	}
 	return slices.ContainsFunc(runs, func(r store.Run) bool { return len(record.Subtract(spanOf(r), covered...)) > 0 }), nil
+}
+
+// hasFormerFile reports whether a study has disowned a patient's stored file: her patch names one that cannot
+// be read, or is removed before any result has counted her.
+func (g *Gateway) hasFormerFile(m member) bool {
+	state := g.collector.State(m.id)
+	if state != intake.Failed && state != "" || !g.IsStudy() {
+		return false
+	}
+	_, results := g.auditedAbout(m)
+	return state == intake.Failed || len(results) == 0
 }
 
 // checkWindow declines unless the window has all of a patient's file. It also allows the window of an earlier result
