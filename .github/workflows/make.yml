@@ -21,7 +21,7 @@ jobs:
     runs-on: ubuntu-24.04
     # The tests need Debian and root: they install packages, create namespaces and boot systemd.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
     env:
       GOCACHE: /cache/build

@@ -3,7 +3,7 @@
 # specification. Run by `make fhir`.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-version=4.5.2 # of @medplum/core, https://github.com/medplum/medplum, Apache 2.0
+version=5.2.13 # of @medplum/core, https://github.com/medplum/medplum, Apache 2.0
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/statnet/medplum-$version"
 test/need.sh node=nodejs npm
 if [ ! -d "$cache/node_modules/@medplum/definitions" ]; then
