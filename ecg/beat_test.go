@@ -94,7 +94,7 @@ func TestCleanerRefusesTimesThatDoNotRise(t *testing.T) {
 
 func TestEveryBeatIsAcceptedRejectedOrFirst(t *testing.T) {
 	said := map[string]bool{}
-	for f := Flags(0); f < flagEnd; f++ {
+	for f := range flagEnd {
 		n := 0
 		for _, is := range []bool{f.Accepted(), f.Rejected(), f&First != 0} {
 			if is {

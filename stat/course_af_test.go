@@ -142,7 +142,7 @@ func TestUnexplainedRejectionsGiveNoRate(t *testing.T) {
 		{"enough pairs to judge the rhythm", func(e *stat.Epoch) { e.M = 16 }, "90"},
 		{"half of the intervals accepted", func(e *stat.Epoch) { e.N, e.REJ = 225, 225 }, "90"},
 	} {
-		e := stat.Epoch{Totals: stat.Totals{N: 63, M: 13, REJ: 387, OBS: 300}, ECG: &event.Summary{Scope: event.WholeECG}}
+		e := stat.Epoch{N: 63, M: 13, REJ: 387, OBS: 300, ECG: &event.Summary{Scope: event.WholeECG}}
 		e.ECG.Totals[event.Artefact] = event.Total{Count: 9, Seconds: 62}
 		tt.change(&e)
 		if got := stat.CourseOf("", "", []stat.Epoch{e}).MeanRate(); got != tt.want {

@@ -11,7 +11,7 @@ import (
 
 // five is an epoch with so many beats of one length.
 func five(number int64, beats, rr int, irregular bool) stat.Epoch {
-	e := stat.Epoch{Number: number, Totals: stat.Totals{OBS: 300, Analysable: 1}}
+	e := stat.Epoch{Number: number, OBS: 300, Analysable: 1}
 	for range beats {
 		e.Accept(int32(rr), 0)
 	}

@@ -82,7 +82,7 @@ func TestTimeBesideGapsIsNoFlatSignal(t *testing.T) {
 		"a gap, and 30 s more":                   {event.Total{Count: 1, Seconds: 136}, 200, true},
 		"often flat, without a gap":              {event.Total{Count: 8, Seconds: 30}, 300, true},
 	} {
-		e := stat.Epoch{Totals: stat.Totals{N: 40, S1: 80_000, M: 11, OBS: tt.observed}, ECG: &event.Summary{}}
+		e := stat.Epoch{N: 40, S1: 80_000, M: 11, OBS: tt.observed, ECG: &event.Summary{}}
 		e.ECG.Totals[event.SignalLost] = tt.lost
 		if got := stat.CourseOf("", "", []stat.Epoch{e}).FiveMinutes[0].RateUnreliable; got != tt.want {
 			t.Errorf("%s: unreliable %t, want %t", name, got, tt.want)

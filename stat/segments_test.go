@@ -50,7 +50,7 @@ func TestNoFigureWithinSegmentsPassesForSDNN(t *testing.T) {
 		must.Equal(t, r.Patients.Count, 2)
 		must.Equal(t, r.Parts, nil)
 		if statistic == stat.StdDev {
-			must.Equal(t, r.Also, []stat.Labelled{{Label: "sdnn", Quantity: stat.Quantity{Unit: "ms"}}})
+			must.Equal(t, r.Also, []stat.Labelled{{Label: "sdnn", Unit: "ms"}})
 		}
 		r.ExplainUndivided("she moved")
 		what, _, _ := strings.Cut(r.Withheld, " of the variance")

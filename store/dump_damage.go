@@ -25,7 +25,7 @@ func (r row) table(patient string) table {
 	if r.Kind == string(kindBudget.name) { // its key names the patient
 		patient = ""
 	}
-	return table{kind: kind{name: []byte(r.Kind)}, patient: patient}
+	return table{name: []byte(r.Kind), patient: patient}
 }
 
 func (r row) isIntact(patient string) bool {

@@ -64,7 +64,7 @@ func TestNoteToPush(t *testing.T) {
 	n.holdLine("v1", five)
 	n.holdLine("v1", six)
 	newest := func(size uint64) note.Signed {
-		return note.Signed{Checkpoint: note.Checkpoint{Size: size}, Note: []byte("newest")}
+		return note.Signed{Size: size, Note: []byte("newest")}
 	}
 	for _, tt := range []struct {
 		name     string

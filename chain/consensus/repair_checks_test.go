@@ -119,7 +119,7 @@ func TestBuildLedger(t *testing.T) {
 		db := copiedLeaves(t, n.file("repair.db"), 0, l.Leaves)
 		n.replica.Ledger = ledgertest.Open(t, n.file("ledger.db"), l)
 		r := &repairer{n: n, done: &RepairReport{}, last: signer.Entry{Size: tt.signed, Root: root}}
-		s := note.Signed{Checkpoint: note.Checkpoint{Size: size, Root: root}, Note: l.Note(size)}
+		s := note.Signed{Size: size, Root: root, Note: l.Note(size)}
 		if err := errors.Join(r.buildLedger(db, manifest{}, s), n.replica.Close()); !errors.Is(err, tt.want) || (err == nil) != (tt.want == nil) {
 			t.Errorf("%s: %v, want %v", tt.name, err, tt.want)
 		}

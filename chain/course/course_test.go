@@ -134,7 +134,7 @@ func TestAChainFixesEveryState(t *testing.T) {
 func TestEncodeRefusesWhatDoesNotGrow(t *testing.T) {
 	p := day(t, 3, false, 1).Points
 	for name, wrong := range map[string][]course.Point{
-		"a sum that falls":  {p[0], p[2], {State: zk.State{Epoch: p[2].Epoch + 1}}},
+		"a sum that falls":  {p[0], p[2], {Epoch: p[2].Epoch + 1}},
 		"an epoch again":    {p[0], p[1], p[1]},
 		"more than fits in": p,
 	} {

@@ -90,7 +90,7 @@ func TestAlmostKnownPatientsGiveNoCover(t *testing.T) {
 		rec := &record.Query{Statistic: "patients", Purpose: "research", Cohort: "c", To: 1000 * record.WindowGrain}
 		q := &fsm.Query{Record: rec, Querier: doctor, Minimum: 10, Apart: 10, Patients: sortedPatients(s)}
 		reader := Reader{Name: doctor, K: 10, KnownBefore: func(p record.Pseudonym) uint64 { return named[p] }, Cohorts: [][]record.Pseudonym{q.Patients}}
-		a := &audit{query: q, presence: presence{asked: s}, history: h, readers: []Reader{reader}}
+		a := &audit{query: q, asked: s, history: h, readers: []Reader{reader}}
 		defer h.addExclusive(doctor, exclusiveResultOf(q, s))
 		return a.obstacleTo(s, len(s)).refusal
 	}

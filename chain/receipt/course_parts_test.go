@@ -20,7 +20,7 @@ func TestNoEpochIsOpenedTwice(t *testing.T) {
 	key, err := course.NewKey()
 	must.OK(t, err)
 	for second, want := range map[uint32]string{2: "<nil>", 1: "gw-1 has opened the same five minutes twice"} {
-		r, blobs := &patientRecord{segments: []fsm.Segment{{Gateway: gateway, Span: record.Span{From: 300, To: 900}}}}, []Blob{}
+		r, blobs := &patientRecord{segments: []fsm.Segment{{Gateway: gateway, From: 300, To: 900}}}, []Blob{}
 		for _, epoch := range []uint32{1, second} {
 			plain, err := course.NotesV1.Encode(course.Course{Points: []course.Point{{}, {State: course.StateOf(epoch, stat.Totals{N: 1})}}}, 2, false)
 			must.OK(t, err)

@@ -95,7 +95,7 @@ func markAbsences(of *stat.PatientCourse, q *record.Query, r *patientRecord) {
 		admitted = append(admitted, m.Span)
 	}
 	for _, span := range record.Subtract(q.Window(), admitted...) {
-		all = append(all, fsm.Missing{Segment: fsm.Segment{Span: span}, Reason: stat.NotAdmitted})
+		all = append(all, fsm.Missing{Span: span, Reason: stat.NotAdmitted})
 	}
 	slices.SortFunc(all, func(a, b fsm.Missing) int { return cmp.Compare(a.From, b.From) })
 	for _, m := range all {

@@ -56,7 +56,7 @@ func (x *excerpt) addSample(leaf uint64, s *record.Sample, proofs []byte) (steps
 	}
 	x.previous = s.Previous
 	for i, c := range s.Patients {
-		l := provenLink{Link: fsm.Link{Epoch: s.Epoch, Leaf: leaf, Beatless: s.BeatlessAt(i)}, resets: s.ResetsChain(c.Patient)}
+		l := provenLink{Epoch: s.Epoch, Leaf: leaf, Beatless: s.BeatlessAt(i), resets: s.ResetsChain(c.Patient)}
 		if !x.needs(c.Patient, l) {
 			continue
 		}

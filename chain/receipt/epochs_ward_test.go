@@ -209,7 +209,7 @@ func silently(string, ...any) {}
 func (w *epochWard) collect(f *fixture) (*receipt.Report, error) {
 	w.State.SetCommitments(nil) // a querier has no index
 	defer w.State.SetCommitments(w.Index)
-	src := receipt.EpochSource{Reader: samples.Reader{Leaf: w.LeafAt}, View: func(f func(*fsm.State)) { f(w.State) }, Progress: silently}
+	src := receipt.EpochSource{Leaf: w.LeafAt, View: func(f func(*fsm.State)) { f(w.State) }, Progress: silently}
 	src.List = func(d record.Hash) ([]byte, error) {
 		if w.lists++; d == w.lacks {
 			return nil, errNobodyHasIt

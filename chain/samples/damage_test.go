@@ -39,7 +39,7 @@ func TestADamagedValueStopsTheIndexUntilItIsRebuilt(t *testing.T) {
 		{"a beatless commitment in no run", edits{"link": cut(11), "run": lateReset}, recorded, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			x, path := begun(t, []samples.Commitment{{Patient: p, Link: fsm.Link{Epoch: 5, By: gw1}}})
+			x, path := begun(t, []samples.Commitment{{Patient: p, Epoch: 5, By: gw1}})
 			must.OK(t, x.Close())
 			for bucket, edit := range tt.edits {
 				editFirstValue(t, path, bucket, edit)

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"testing"
 
-	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/chain/samples"
 	"statnet/config"
@@ -28,8 +27,8 @@ func before(l *fsmtest.Ledger, epochs ...uint64) (out []samples.Commitment) {
 	for i, epoch := range epochs {
 		for _, g := range l.Gateways {
 			for _, p := range l.Own(g) {
-				out = append(out, samples.Commitment{Patient: p, Link: fsm.Link{Epoch: epoch, Leaf: uint64(10 + 10*i), Decided: uint64(13 + 10*i),
-					Commitment: record.Hash(fsmtest.Commitment(p, epoch)), By: g}})
+				out = append(out, samples.Commitment{Patient: p, Epoch: epoch, Leaf: uint64(10 + 10*i), Decided: uint64(13 + 10*i),
+					Commitment: record.Hash(fsmtest.Commitment(p, epoch)), By: g})
 			}
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/roles/querier"
 	"statnet/roles/querier/outcome"
 	"statnet/roles/querier/report"
 )
@@ -14,7 +13,7 @@ import (
 // at returns the entry of a query, run at day, for the two hours before it.
 func at(day time.Time, key, whom, rate string, weekly bool) entry {
 	rec := &record.Query{From: uint64(day.Add(-2 * time.Hour).Unix()), To: uint64(day.Unix()), NotAfter: uint64(day.Add(5 * time.Minute).UnixMilli())}
-	return entry{key: key, Length: 2 * time.Hour, StoredQuery: querier.StoredQuery{Weekly: weekly, Record: rec},
+	return entry{key: key, Length: 2 * time.Hour, Weekly: weekly, Record: rec,
 		Shown: &outcome.Stored{From: day.Add(-2 * time.Hour), To: day, Page: &report.Page{Whom: whom, Badge: report.Badge{Icon: report.IconOK}, Figures: []report.Figure{{Name: "Mean heart rate", Value: rate, Unit: "/min"}}}}}
 }
 

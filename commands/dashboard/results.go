@@ -119,7 +119,7 @@ func (c *results) load(q *querier.Querier, k querier.StoredQuery, decode func(*q
 		c.summaries = map[record.Hash]*summary{}
 	}
 	courses := s.Courses.Summaries()
-	c.summaries[k.ID] = &summary{Stored: outcome.Stored{From: s.From, To: s.To, Why: s.Why, Page: listedPage(s)}, af: afOf(courses),
+	c.summaries[k.ID] = &summary{From: s.From, To: s.To, Why: s.Why, Page: listedPage(s), af: afOf(courses),
 		covered: coverageOf(courses, entry{StoredQuery: k}.window()), urgent: hasUrgent(s.Courses), headline: headlineOf(s.Courses), file: file, damage: err}
 	return &openResult{Stored: s, id: k.ID}, err
 }

@@ -50,7 +50,7 @@ type row struct {
 
 // emptyRow returns the row of a patient whom no result includes.
 func emptyRow(id string, who names.Person) row {
-	p := patient{Person: who, Holter: report.Holter{PatientCourse: stat.PatientCourse{Patient: id}, To: time.Now()}}
+	p := patient{Person: who, Patient: id, To: time.Now()}
 	return row{Person: who, Patient: id, Title: p.Title(), About: p.About(), Head: "No result", group: unjudged}
 }
 

@@ -287,7 +287,7 @@ func TestPausesNeedAGoodSignal(t *testing.T) {
 		{"30 s", 30_000, 0, ecg.Range, 1},
 		{"a lost signal", 30_001, 0, ecg.Range, 0},
 	} {
-		beats := []detectedBeat{{Beat: ecg.Beat{Flags: tt.before, RR: 800}}, {Beat: ecg.Beat{Flags: tt.after, RR: tt.rr}}}
+		beats := []detectedBeat{{Flags: tt.before, RR: 800}, {Flags: tt.after, RR: tt.rr}}
 		if got := uint64(len(figuresOf(t, "clean", beats).pauseEnds)); got != tt.want {
 			t.Errorf("%s: %d pauses, want %d", tt.name, got, tt.want)
 		}

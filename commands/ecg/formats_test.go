@@ -31,7 +31,7 @@ func fiveBeats(t *testing.T) *detection {
 	t.Helper()
 	r := recordOf(t, wfdb.OneSignal("x", 250_000, 1000, "ECG"), make([]int32, 2000))
 	beat := func(us int64, rr int32, f ecg.Flags, offset int64) detectedBeat {
-		return detectedBeat{Beat: ecg.Beat{At: us, RR: rr, Flags: f}, offset: offset, at: offset / 1024}
+		return detectedBeat{At: us, RR: rr, Flags: f, offset: offset, at: offset / 1024}
 	}
 	d := &detection{record: r, observed: 7, beats: []detectedBeat{
 		beat(-80, 0, ecg.First, -20), beat(800_000, 800, 0, 200*1024), beat(1_300_002, 500, ecg.Jump, 325*1024+512),

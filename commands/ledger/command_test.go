@@ -357,7 +357,7 @@ func TestCheckpointsOnTheWayAreCompared(t *testing.T) {
 	v, w := ward(t, fourRecords)
 	two, err := merkle.Root(2, &v.l.Tree)
 	must.OK(t, err)
-	behind := VerifierCheckpoint{"verifier/v2", note.Signed{Checkpoint: note.Checkpoint{Size: 2, Root: two}}}
+	behind := VerifierCheckpoint{"verifier/v2", note.Signed{Size: 2, Root: two}}
 	other := behind
 	other.Note.Root[0] ^= 1
 	if err := readLedger(t.Context(), wardtest.Open(t, w, "reader"), func(l *Ledger) error {

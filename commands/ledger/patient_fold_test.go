@@ -12,7 +12,7 @@ import (
 func TestAYearOfWatchingHasOneLineADay(t *testing.T) {
 	var all []Query
 	add := func(querier string, at time.Time, within string, plain bool) {
-		all = append(all, Query{Line: Line{Index: uint64(len(all)), Signer: querier, Summary: "course"}, Asked: at, Within: within, plainTrend: plain})
+		all = append(all, Query{Index: uint64(len(all)), Signer: querier, Summary: "course", Asked: at, Within: within, plainTrend: plain})
 	}
 	start := time.Date(2027, 1, 1, 0, 3, 0, 0, time.UTC)
 	for round := range 365 * 96 {

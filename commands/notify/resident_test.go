@@ -296,7 +296,7 @@ func nursesWatch(t *testing.T, silence time.Duration, day dayHours, all ...*resi
 				state = r.states[m]
 			}
 			ids, reports = append(ids, residentID(i)), append(reports, health.Patch{Gateway: "gw-1", At: s.clock,
-				PatchState: health.PatchState{Patient: residentID(i), Patch: fmt.Sprint("bed-", i+1), State: state, LastBeat: r.heartbeat[m]}})
+				Patient: residentID(i), Patch: fmt.Sprint("bed-", i+1), State: state, LastBeat: r.heartbeat[m]})
 		}
 		gateway := health.Node{Path: "gateway/gw-1", Role: "gateway", Health: "ok", Detail: map[string]string{"attached_to": "s1"}}
 		return wardsim.Judge(&health.Cluster{Nodes: []health.Node{gateway}}, map[string][]string{"gw-1": ids}, reports, s.clock)

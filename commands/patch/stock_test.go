@@ -70,7 +70,7 @@ func TestAStockStrapKeepsItsDevice(t *testing.T) {
 		"an entry for the wearer":      {gatewayStates{worn}, "p-1", otherAddress, "", "overrides the loan of strap 7"},
 	} {
 		stock := []config.Patch{{ID: "patch-1", Patient: "strap-7", Address: addressOf7}}
-		a := &assignment{settings: settings{node: &config.Node{Patches: stock}}, patient: tt.patient, states: tt.states}
+		a := &assignment{node: &config.Node{Patches: stock}, patient: tt.patient, states: tt.states}
 		entry, out := config.Patch{Patient: tt.patient, Address: tt.address}, Assigned{Patient: tt.patient}
 		_, err := a.insertEntry(slices.Clone(stock), entry, new(Assigned))
 		var refusal string

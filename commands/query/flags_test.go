@@ -138,7 +138,7 @@ func TestFlagsBecomeASpec(t *testing.T) {
 		{"two bins", flags{stat: "histogram", signal: "rr", bins: 2, timeout: time.Minute, cohort: cohortFlag{"ward-a"}, purpose: "research", minCohort: 12},
 			querier.Request{Spec: stat.Spec{Statistic: stat.Histogram, Signal: stat.RR, Bins: 2}, Timeout: time.Minute, Cohort: "ward-a", Purpose: "research", MinCohort: 12}},
 		{"64 bins", flags{stat: "histogram", signal: "rr", bins: 64, timeout: time.Minute, patients: []string{"p-1", "p-2"}, purpose: "clinical",
-			delivery: delivery{receipt: "r.tar", reverify: true}},
+			receipt: "r.tar", reverify: true},
 			querier.Request{Spec: stat.Spec{Statistic: stat.Histogram, Signal: stat.RR, Bins: 64}, Timeout: time.Minute, Patients: []string{"p-1", "p-2"}, Purpose: "clinical", Reverify: true, WithBlobs: true}},
 	} {
 		tt.f.window, tt.want.EndsNow = "1h", true

@@ -13,7 +13,7 @@ import (
 )
 
 func TestTheKeyImpliesTheBlobs(t *testing.T) {
-	f := flags{stat: "mean", signal: "rr", window: "1h", timeout: time.Minute, delivery: delivery{receipt: "r.tar", withKey: true}}
+	f := flags{stat: "mean", signal: "rr", window: "1h", timeout: time.Minute, receipt: "r.tar", withKey: true}
 	ask, err := f.parse(time.Unix(1_800_000_000, 0))
 	must.OK(t, err)
 	must.Equal(t, ask.WithKey, true)

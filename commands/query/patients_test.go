@@ -14,7 +14,7 @@ import (
 
 func TestPatientsIsRefusedBeforeItCanUseUpACohort(t *testing.T) {
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
-	good := flags{stat: "patients", signal: "rr", window: "24h", timeout: defaultTimeout, delivery: delivery{report: "x.html"}}
+	good := flags{stat: "patients", signal: "rr", window: "24h", timeout: defaultTimeout, report: "x.html"}
 	ask, err := good.parse(now)
 	must.OK(t, err)
 	must.Equal(t, ask.Spec, stat.Spec{Statistic: stat.Patients, Signal: stat.RR})

@@ -25,7 +25,7 @@ func TestReleasedPreviewBindsTheApproval(t *testing.T) {
 	request, err := wire.ParseJoin(testkit.Read(t, dir, "requests/gateway-gw-3.json"))
 	must.OK(t, err)
 	must.Equal(t, request.Fingerprint(), "737b5736847fc35e-7f4ec9f3ee02ebea591a8b58") // as the release printed it
-	by := review{consent: consent{yes: true}, previews: previews(filepath.Join(dir, "previews"))}
+	by := review{yes: true, previews: previews(filepath.Join(dir, "previews"))}
 	must.OK(t, by.compare("gw-3", request.Fingerprint()))
 
 	request.Patients = []string{"p-0001"}

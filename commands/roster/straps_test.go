@@ -190,7 +190,7 @@ func TestAnUnconfirmedLoanIsNotCalledDone(t *testing.T) {
 		h.t = t
 		h.alter = func(r []health.Patch) []health.Patch {
 			r[0].Patient = r[0].Strap.Label()
-			return append(r, health.Patch{Gateway: "gw-1", At: reported, PatchState: health.PatchState{Patient: "p-0010", State: health.NoPatchState, Withheld: "it is catching up"}})
+			return append(r, health.Patch{Gateway: "gw-1", At: reported, Patient: "p-0010", State: health.NoPatchState, Withheld: "it is catching up"})
 		}
 		out, err := h.run(admitWith("p-0010", "gw-1", 1))
 		wantReport(t, err, cli.Unavailable, "do NOT put strap 1 on p-0010 yet", "it is catching up")

@@ -19,7 +19,7 @@ import (
 )
 
 func reportOf(patient, state string) []health.Patch {
-	return []health.Patch{{Gateway: "gw-1", PatchState: health.PatchState{Patient: patient, State: state}}}
+	return []health.Patch{{Gateway: "gw-1", Patient: patient, State: state}}
 }
 
 func TestOnlyAnImportedFileHasAnEnd(t *testing.T) {

@@ -64,7 +64,7 @@ func printed(t *testing.T, o options, now time.Time, reports ...health.Patch) (l
 	must.OK(t, err)
 	w.recordings = w.findRecordings(reports, w.Policy, quiet())
 	for patient := range w.recordings {
-		must.OK(t, w.storeRecordings([]health.Patch{{PatchState: health.PatchState{Patient: patient, State: "ended"}}}))
+		must.OK(t, w.storeRecordings([]health.Patch{{Patient: patient, State: "ended"}}))
 	}
 	r, err := openRoster(w)
 	must.OK(t, err)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"slices"
 	"testing"
 )
 
@@ -124,8 +125,8 @@ func TestParsersRefuse(t *testing.T) {
 func badPolys(c *Context, p parser) map[string][]byte {
 	out := map[string][]byte{}
 	at := len(p.good)
-	for i := len(p.polys) - 1; i >= 0; i-- {
-		k := p.polys[i]
+	for _, k := range slices.Backward(p.polys) {
+
 		at -= polySize(k)
 		for l, q := range c.params.Q {
 			limb := at + l*limbSize(k)

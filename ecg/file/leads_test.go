@@ -94,7 +94,7 @@ func TestALeadThatLacksMuchHasACaution(t *testing.T) {
 			}
 			must.Contains(t, allNotes(r), " of 2 min; the file also has "+tt.others+"; choose another lead so")
 
-			other, err := openContent(t, tt.content, Options{Options: table.Options{Column: strings.Fields(tt.others)[1]}})
+			other, err := openContent(t, tt.content, Options{Column: strings.Fields(tt.others)[1]})
 			must.OK(t, err)
 			must.OK(t, other.Examine("so"))
 			must.Lacks(t, allNotes(other), "another lead")
@@ -105,7 +105,7 @@ func TestALeadThatLacksMuchHasACaution(t *testing.T) {
 // Fibrillation has as few accepted intervals as the motion of an electrode, but it is no fault of the lead.
 func TestMotionArtefactHasACautionAndFibrillationHasNone(t *testing.T) {
 	microvolts := func(record string) []int32 {
-		r, err := Open(ecgtest.File(t, "events", record+".hea"), Options{Options: table.Options{Content: table.ECG}})
+		r, err := Open(ecgtest.File(t, "events", record+".hea"), Options{Content: table.ECG})
 		must.OK(t, err)
 		counts, err := r.ECG.First(r.Signal, 250*400)
 		must.OK(t, err)

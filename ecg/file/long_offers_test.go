@@ -80,7 +80,7 @@ func TestALongFileOffersEachSectionByItsNumber(t *testing.T) {
 
 func TestAColumnThatBeginsLateIsOffered(t *testing.T) {
 	above := strings.ReplaceAll(hearts(2, 1, "%d", ";"), "\n", ";\n")
-	_, err := openContent(t, above+hearts(3, 2*table.ExcerptSize, "%d", ";"), Options{Options: table.Options{Column: "pulse"}})
+	_, err := openContent(t, above+hearts(3, 2*table.ExcerptSize, "%d", ";"), Options{Column: "pulse"})
 	must.Equal(t, slices.Contains(offeredColumns(t, err), "3"), true)
 }
 

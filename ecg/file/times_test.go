@@ -49,13 +49,13 @@ func TestARateThatLaterTimesContradictIsRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			text := stampedECG(t, 70, tt.timeOf)
 			for _, content := range []table.Content{"", table.ECG} {
-				_, err := openContent(t, text, Options{Options: table.Options{Content: content}})
+				_, err := openContent(t, text, Options{Content: content})
 				if _, ok := errors.AsType[*table.RateChange](err); !ok {
 					t.Fatalf("content %q: got %v, want a change of the rate", content, err)
 				}
 				must.Contains(t, err.Error(), tt.want, "split the file", "--rate")
 			}
-			r, err := openContent(t, text, Options{Options: table.Options{RateHz: 250}})
+			r, err := openContent(t, text, Options{RateHz: 250})
 			must.OK(t, err)
 			must.Equal(t, r.ECG.Rate(0), 250_000)
 			must.Contains(t, allNotes(r), "the declared rate")
@@ -99,7 +99,7 @@ func TestARateThatIsTooLowIsNotOverruledInSilence(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			_, err := openContent(t, text, Options{})
 			must.Equal(t, errors.Is(err, table.ErrRateRange) || errors.Is(err, table.ErrNoRateInTimes), true)
-			r, err := openContent(t, text, Options{Options: table.Options{RateHz: 250}})
+			r, err := openContent(t, text, Options{RateHz: 250})
 			must.OK(t, err)
 			must.Contains(t, allNotes(r), "give 80 Hz, but the declared rate of 250 Hz is used")
 		})
@@ -167,7 +167,7 @@ func TestRowsOfOtherKindsAreNoSamples(t *testing.T) {
 			}
 		}
 		for _, content := range []table.Content{"", table.ECG} {
-			r, err := openContent(t, b.String(), Options{Options: table.Options{Content: content}})
+			r, err := openContent(t, b.String(), Options{Content: content})
 			must.OK(t, err)
 			var got []int32
 			must.OK(t, r.ECG.Scan(0, func(uv int32) error { got = append(got, uv); return nil }, func(int64) error { return errors.New("a gap") }))

@@ -41,8 +41,7 @@ func (u *unpacker) convertWorkbook(files folder) error {
 	if errors.Is(err, errLargeWorkbook) {
 		return errLargeWorkbook
 	} else if err != nil {
-		var syntax *xml.SyntaxError
-		if errors.As(err, &syntax) { // its text quotes the file
+		if _, ok := errors.AsType[*xml.SyntaxError](err); ok { // its text quotes the file
 			err = errors.New("invalid XML")
 		}
 		return fmt.Errorf("the workbook is damaged: %w", err)

@@ -69,7 +69,7 @@ func TestWorkbooksAreRead(t *testing.T) {
 		wantRestingRR(t, name, content, Options{})
 	}
 	other := sharedRR + strings.ReplaceAll(formatRR(plainRR), "<v>8", "<v>6")
-	wantRestingRR(t, "the sheet that was asked for", packWorkbook("", other, sharedRR+formatRR(plainRR)), Options{Options: table.Options{Column: "1@2"}})
+	wantRestingRR(t, "the sheet that was asked for", packWorkbook("", other, sharedRR+formatRR(plainRR)), Options{Column: "1@2"})
 }
 
 func TestWorkbookDates(t *testing.T) {

@@ -17,8 +17,8 @@ func TestIntervalsMustFillAQuarterOfAStretch(t *testing.T) {
 		var a analysis
 		a.noisy[3] = c.noisy
 		stretch := []interval{
-			{span: span{From: 0, To: 125}, ms: 1000},
-			{span: span{From: c.length - 150, To: c.length}, ms: 1200},
+			{From: 0, To: 125, ms: 1000},
+			{From: c.length - 150, To: c.length, ms: 1200},
 		}
 		if got := a.isConfirmedAF(stretch, []int32{0, 0}); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)

@@ -23,7 +23,7 @@ type delays struct {
 // measureDelays sets the lag and the floor of each held bunch.
 func (q *bunchQueue) measureDelays() delays {
 	d := delays{period: q.period}
-	next := bunch{stamp: stamp{at: math.Inf(1)}, floor: math.Inf(1)}
+	next := bunch{at: math.Inf(1), floor: math.Inf(1)}
 	for i := len(q.bunches) - 1; i >= 0; i-- {
 		b := &q.bunches[i]
 		b.lag = b.stamp.lag(q.period)

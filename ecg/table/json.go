@@ -38,7 +38,7 @@ func ConvertJSON(r io.Reader) ([]byte, error) {
 	if all.Len() > maxJSON {
 		return nil, ErrLargeJSON
 	}
-	d := &document{scanner: scanner{data: all.Bytes()}}
+	d := &document{data: all.Bytes()}
 	if d.surveyArray(&shape{}, nil, 0); d.err != nil {
 		return nil, d.err
 	}

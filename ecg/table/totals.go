@@ -46,15 +46,15 @@ func summaryLabel(line []byte) string {
 // aboveSummary returns the lines of a section without a summary below its data.
 func aboveSummary(lines [][]byte) [][]byte {
 	var labels []string
-	for i := len(lines) - 1; i >= 0; i-- {
-		if len(lines[i]) == 0 {
+	for i, line := range slices.Backward(lines) {
+		if len(line) == 0 {
 			continue
 		}
-		label := summaryLabel(lines[i])
+		label := summaryLabel(line)
 		if slices.Contains(labels, label) {
 			break // the rows of data have labels
 		}
-		if label == "" && countNumbers(lines[i]) > 0 {
+		if label == "" && countNumbers(line) > 0 {
 			return lines[:i+1]
 		} else if label == "" {
 			break // no data stand above it

@@ -9,8 +9,8 @@ import (
 
 // plot returns an SVG of latency and CPU time against the number of gateways.
 func (r *Report) plot() string {
-	time := chart.Curves{Plot: chart.Plot{Title: fmt.Sprintf("Mean heart rate over %s heartbeats per gateway", thousands(r.Rows)),
-		XLabel: "gateways", YLabel: "ms, median"}}
+	time := chart.Curves{Title: fmt.Sprintf("Mean heart rate over %s heartbeats per gateway", thousands(r.Rows)),
+		XLabel: "gateways", YLabel: "ms, median"}
 	for _, phase := range append([]string{"total"}, Phases...) {
 		time.Curves = append(time.Curves, r.curve(phase, func(s Size) float64 { return s.Median[phase] }))
 	}
@@ -19,7 +19,7 @@ func (r *Report) plot() string {
 			time.Curves = append(time.Curves, chart.Curve{Name: p.What + " (published)", Quoted: true, Points: []chart.Point{{X: float64(p.Gateways), Y: p.MS}}})
 		}
 	}
-	cpu := chart.Curves{Plot: chart.Plot{Title: "CPU time per node and query", XLabel: "gateways", YLabel: "ms"}}
+	cpu := chart.Curves{Title: "CPU time per node and query", XLabel: "gateways", YLabel: "ms"}
 	for _, role := range roles {
 		cpu.Curves = append(cpu.Curves, r.curve(role.label, func(s Size) float64 { return s.Processor[role.name] }))
 	}

@@ -44,7 +44,7 @@ func TestAStoreThatHasNeverHeldAnythingCountsAsAbsent(t *testing.T) {
 		"without bytes":  {func(t *testing.T, file string) { testkit.Write(t, file, "") }, true},
 		"only opened":    {opened(func(*store.Store) error { return nil }), true},
 		"with a patient": {opened(func(st *store.Store) error { return st.DropCommitments("p-0001", store.Run{From: 1, To: 2}) }), false},
-		"with deposits":  {opened(depositState{seriesState: seriesState{Claimed: 1}}.save), false},
+		"with deposits":  {opened(depositState{Claimed: 1}.save), false},
 		"damaged":        {func(t *testing.T, file string) { testkit.Write(t, file, "recordings") }, false},
 	} {
 		t.Run(name, func(t *testing.T) {

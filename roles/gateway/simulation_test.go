@@ -321,7 +321,7 @@ func (s *simulation) resultOf(q, first *fsm.Query, ciphertexts [][]byte) oracle.
 	must.OK(s.t, err)
 	sums, err := stat.Decode(addClear(ciphertexts), spec.Selection())
 	must.OK(s.t, err)
-	got := oracle.Result{Sums: oracle.Sums{N: sums.N, S1: sums.S1, S2: sums.S2}, Patients: int(q.Participants())}
+	got := oracle.Result{N: sums.N, S1: sums.S1, S2: sums.S2, Patients: int(q.Participants())}
 	if q.Record.Cohort != "" && !spec.Undivided {
 		got.Within = &sums.WRR
 	}

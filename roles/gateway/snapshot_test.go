@@ -22,7 +22,7 @@ import (
 
 // takeSnapshot takes a snapshot of a gateway, and returns the function that stages it for a restore.
 func (w *cardWard) takeSnapshot(g *simGateway) (stage func()) {
-	s := Snapshot{BackupFile: BackupFile{At: w.now()}, dump: func(out io.Writer) error { return dumpWhole(out, g.Store) }}
+	s := Snapshot{At: w.now(), dump: func(out io.Writer) error { return dumpWhole(out, g.Store) }}
 	text := testkit.Written(w.t, s.Write)
 	return func() {
 		_, err := StageSnapshot(&config.Node{DataDir: filepath.Dir(g.file)}, func(out io.Writer) error {

@@ -40,7 +40,7 @@ func TestAllIntervalsOfAThinnedHourAreCountedOrDeclined(t *testing.T) {
 	for isIndividual, want := range map[bool][2]uint64{true: {intervals, intervals + 1}, false: {}} {
 		q := &fsm.Query{Record: &record.Query{Cohort: "ward-a"}, Individual: isIndividual, Protocol: fsm.Version}
 		must.Equal(t, q.Declares(), !isIndividual)
-		x, err := w.readSpan(q, stay{member: member{id: patient}}, fsm.Bound{Span: spanOf(store.Run{From: hour, To: hour + 12})})
+		x, err := w.readSpan(q, stay{id: patient}, fsm.Bound{Span: spanOf(store.Run{From: hour, To: hour + 12})})
 		must.OK(t, err)
 		must.Equal(t, x.checkAllCounted() == nil, isIndividual)
 		must.Equal(t, [2]uint64{x.window.All.N, x.window.REJ}, want)
@@ -65,7 +65,7 @@ func TestThinningDropsNoBigeminyFromAnAuditedWindow(t *testing.T) {
 			must.OK(t, err)
 		}
 		q := &fsm.Query{Record: &record.Query{Cohort: "ward-a"}, Protocol: fsm.Version}
-		x, err := w.readSpan(q, stay{member: member{id: patient}}, fsm.Bound{Span: spanOf(store.Run{From: hour, To: hour + 24})})
+		x, err := w.readSpan(q, stay{id: patient}, fsm.Bound{Span: spanOf(store.Run{From: hour, To: hour + 24})})
 		must.OK(t, err)
 		return &x
 	}

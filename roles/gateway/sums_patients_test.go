@@ -274,7 +274,7 @@ func TestALaggingGatewayStatesUncommittedTimeUntilItHasCaughtUp(t *testing.T) {
 
 // omissionOf returns an omission of the first patient. The epochs count from firstEpoch.
 func (s study) omissionOf(from, to int64, cause record.Cause) record.Omission {
-	x := segment{stay: stay{member: member{pseudonym: record.PseudonymOf(s.Config.Cluster.Name, patient)}}}
+	x := segment{pseudonym: record.PseudonymOf(s.Config.Cluster.Name, patient)}
 	return x.omission(spanOf(store.Run{From: firstEpoch + from, To: firstEpoch + to}), cause)
 }
 
@@ -360,7 +360,7 @@ func (s study) thinnedTotals(t *testing.T, id string) stat.Totals {
 	const from = firstEpoch / 12 * 12
 	must.OK(t, s.Store.CloseEpochs(id, from+24))
 	q := &fsm.Query{Record: &record.Query{Statistic: string(stat.Patients), Cohort: "ward-a"}, Protocol: fsm.Version}
-	x, err := s.readSpan(q, stay{member: member{id: id}}, fsm.Bound{Span: spanOf(store.Run{From: from, To: from + 24})})
+	x, err := s.readSpan(q, stay{id: id}, fsm.Bound{Span: spanOf(store.Run{From: from, To: from + 24})})
 	must.OK(t, err)
 	return x.window
 }

@@ -240,7 +240,7 @@ func TestWindow(t *testing.T) {
 		{"nobody", "p-0009", 0, 3, stat.Totals{}},
 	} {
 		span := record.Span{From: (firstEpoch + tt.from) * 300, To: (firstEpoch + tt.to) * 300}
-		got, err := w.readSpan(w.ledger.l.Query(w.id), stay{member: member{id: tt.patient}}, fsm.Bound{Span: span})
+		got, err := w.readSpan(w.ledger.l.Query(w.id), stay{id: tt.patient}, fsm.Bound{Span: span})
 		if err != nil || got.window != tt.want || len(got.recorded) != min(int(tt.want.N), 1) {
 			t.Errorf("%s: %+v in %v, %v, want %+v", tt.name, got.window, got.recorded, err, tt.want)
 		}

@@ -103,8 +103,7 @@ func (i *Issuer) Invite(ctx context.Context, j wire.JoinRequest, life time.Durat
 		return "", wire.NewError(wire.CodeMalformed, "--replaces %s: %v", j.Replaces, err)
 	}
 	t, err := NewToken(i.node, j, life)
-	var wrong *cli.Error
-	if errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*cli.Error](err); ok {
 		return "", wire.NewError(wire.CodeMalformed, "%s", wrong.What)
 	}
 	if err != nil {

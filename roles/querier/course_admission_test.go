@@ -16,7 +16,7 @@ import (
 func TestAnAdmissionExplainsAnEmptyCourse(t *testing.T) {
 	const from, to = 90_000, 93_600
 	const check = "Nothing is known of this time (gw-1: declined no data). Check the patient first, then the patch."
-	stay := func(began, ended uint64) fsm.Stay { return fsm.Stay{Period: fsm.Period{Began: began, Ended: ended}} }
+	stay := func(began, ended uint64) fsm.Stay { return fsm.Stay{Began: began, Ended: ended} }
 	admitted := func(at uint64) string {
 		return "Admitted at " + unixTime(at).Local().Format("15:04") + "; no data yet."
 	}

@@ -69,7 +69,7 @@ func TestACourseSaysWhereEarlierDataIs(t *testing.T) {
 // TestPeriodsElsewhere covers a query from before the ledger kept stays.
 func TestPeriodsElsewhere(t *testing.T) {
 	stay := func(gateway string, began, ended, leaf uint64) fsm.Stay {
-		return fsm.Stay{Gateway: "gateway/" + gateway, Period: fsm.Period{Began: began, Ended: ended, Leaf: leaf}}
+		return fsm.Stay{Gateway: "gateway/" + gateway, Began: began, Ended: ended, Leaf: leaf}
 	}
 	stays := []fsm.Stay{stay("gw-3", 0, 50, 0), stay("gw-1", 50, 120, 1), stay("gw-2", 120, 150, 2), stay("gw-1", 150, 190, 4), stay("gw-3", 190, record.Always, 9)}
 	for proofs, want := range map[record.Hash][]string{{}: {"gw-2 120-150"}, {1}: {"gw-1 100-120", "gw-2 120-150"}} {

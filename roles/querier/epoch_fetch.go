@@ -26,7 +26,7 @@ func (f *epochFetcher) source(ctx context.Context) receipt.EpochSource {
 		}
 		return data // the audit counts the absent proofs
 	}
-	return receipt.EpochSource{Reader: samples.Reader{Leaf: f.q.Ledger.Leaf, List: list}, View: f.q.Ledger.View, Pack: pack, Progress: f.q.notifyChecking}
+	return receipt.EpochSource{Leaf: f.q.Ledger.Leaf, List: list, View: f.q.Ledger.View, Pack: pack, Progress: f.q.notifyChecking}
 }
 
 func (f *epochFetcher) fetchList(ctx context.Context, digest record.Hash) ([]byte, error) {

@@ -57,7 +57,7 @@ func TestSeriesSaysWhatIsMissing(t *testing.T) {
 					return nil, err
 				}
 				result, err := stat.ComputeCohort(stat.Spec{Statistic: stat.Series, Signal: stat.RR}, queriertest.Sums(t, stat.Spec{Statistic: stat.Series, Signal: stat.RR}), 3)
-				return &Result{Query: &fsm.Query{Record: rec}, Result: result, completeness: completeness{Incomplete: given == lacks}}, err
+				return &Result{Query: &fsm.Query{Record: rec}, Result: result, Incomplete: given == lacks}, err
 			}, q.coverageOfHour)
 			if !errors.Is(err, tt.err) {
 				t.Fatalf("error = %v, want %v", err, tt.err)

@@ -28,7 +28,7 @@ func damageOldPages(t *testing.T, index *samples.Index, file string) record.Pseu
 	patient := record.Pseudonym([]byte("a patient's name"))
 	var old []samples.Commitment
 	for epoch := range uint64(1000) {
-		old = append(old, samples.Commitment{Patient: patient, Link: fsm.Link{Epoch: 1 + epoch, By: gw1}})
+		old = append(old, samples.Commitment{Patient: patient, Epoch: 1 + epoch, By: gw1})
 	}
 	must.OK(t, index.Begin(old))
 	data, size := testkit.Read(t, file), os.Getpagesize()

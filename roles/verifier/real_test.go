@@ -233,7 +233,7 @@ func (b *realProver) sharesJudged(box *inbox, answer answers.Item) {
 		{"share of s1 as s2's", 2, shares[0].Data, shares[0].Proof, record.CodeInvalid},
 		{"share of s2 with the proof of s1", 2, shares[1].Data, shares[0].Proof, record.CodeInvalid},
 	} {
-		s := share{EndShare: record.EndShare{Server: tt.server, Share: he.DigestOf(tt.data), Proof: he.DigestOf(tt.proof)}}
+		s := share{Server: tt.server, Share: he.DigestOf(tt.data), Proof: he.DigestOf(tt.proof)}
 		got, err := box.validateShare(t.Context(), b.l.Query(box.q.ID), s, [][]byte{tt.data, tt.proof})
 		if err != nil || (got == nil) != (tt.want == 0) || got != nil && got.Code != tt.want {
 			t.Errorf("%s: v1 says %v, %v, want code %d", tt.name, got, err, tt.want)

@@ -4,6 +4,7 @@ package ble
 
 import (
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -41,8 +42,8 @@ func missingIn(kind patch.Kind, frames []value) (n int64) {
 
 // little reads an integer, least significant byte first.
 func little(b []byte) (v uint64) {
-	for i := len(b) - 1; i >= 0; i-- {
-		v = v<<8 | uint64(b[i])
+	for _, v0 := range slices.Backward(b) {
+		v = v<<8 | uint64(v0)
 	}
 	return v
 }

@@ -158,7 +158,7 @@ func (w *strapGateway) impersonate(t *testing.T, ignoresEncryption bool) {
 	second.awaitStatus(t, "is disconnected", func(s linkStatus) bool { return !s.Up })
 
 	from := time.Now()
-	impostor := &strap{controller: w.air.plug(t, w.public.public[1]), model: model{open: true}}
+	impostor := &strap{controller: w.air.plug(t, w.public.public[1]), open: true}
 	w.air.locked(func() { impostor.ignoresEncryption = ignoresEncryption })
 	impostor.start(t, systemBus)
 	wantRefused(t, second, impostor, from)

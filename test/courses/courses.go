@@ -76,7 +76,7 @@ func Ward(to time.Time) (out []stat.PatientCourse) {
 }
 
 func (h heart) epoch(number int64, i, n int) stat.Epoch {
-	e := stat.Epoch{Number: number, Totals: stat.Totals{OBS: stat.EpochSeconds, Analysable: 1}}
+	e := stat.Epoch{Number: number, OBS: stat.EpochSeconds, Analysable: 1}
 	x := float64(i*(n+3)) * 0.7
 	noise := 3*math.Sin(x) + 2*math.Sin(2.3*x+1) + 14*math.Pow(math.Sin(float64(i+29*n)/17), 16)
 	rate := h.rate + noise - 6*math.Exp(-math.Pow(float64(i-230)/50, 2))

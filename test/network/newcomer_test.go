@@ -81,7 +81,7 @@ func (n *Net) add(id, role string, listen ...string) (c Newcomer, file string) {
 	must.OK(n.t, provision.WriteJoined(dir, provision.Joined{Identity: who, Certificate: certificate, Root: ca.RootPEM(),
 		Cluster: n.Cluster.Raw, Genesis: n.written.Genesis, Listen: c.Address, RaftListen: c.Raft, TestKeys: n.opt.Proofs.Insecure}))
 	file = filepath.Join(dir, provision.NodeFile)
-	n.members[id] = &member{Node: provision.Node{Role: role, ID: id, Dir: dir, File: file}, log: &testkit.Log{}}
+	n.members[id] = &member{Role: role, ID: id, Dir: dir, File: file, log: &testkit.Log{}}
 	return c, file
 }
 

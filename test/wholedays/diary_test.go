@@ -135,7 +135,7 @@ func (d *diary) endWear(patient string, now time.Time) {
 }
 
 func (d *diary) beginOutage(of string, now time.Time) {
-	d.Outages = append(d.Outages, period{span: span{From: now}, State: of})
+	d.Outages = append(d.Outages, period{From: now, State: of})
 }
 
 func (d *diary) endOutage(of string, now time.Time) {

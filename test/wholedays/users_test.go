@@ -105,7 +105,7 @@ func (w *ward) openDashboard(name string, args ...string) *browser {
 func (w *ward) visit(b *browser, method, path string) string {
 	request, err := http.NewRequest(method, b.origin+path, strings.NewReader(""))
 	must.OK(w.t, err)
-	s := step{span: span{From: w.now()}, What: fmt.Sprint("page ", request.URL)}
+	s := step{From: w.now(), What: fmt.Sprint("page ", request.URL)}
 	response, err := b.Do(request)
 	must.OK(w.t, err)
 	defer response.Body.Close()

@@ -64,7 +64,7 @@ func RootAt(t testing.TB, tree merkle.Reader, size uint64) merkle.Hash {
 // NoteBy returns a note on an arbitrary checkpoint, cosigned by the given
 // verifiers.
 func NoteBy(origin string, size uint64, root merkle.Hash, ids ...string) note.Signed {
-	s := note.Signed{Checkpoint: note.Checkpoint{Origin: origin, Size: size, Root: root}, Signers: ids}
+	s := note.Signed{Origin: origin, Size: size, Root: root, Signers: ids}
 	for _, id := range ids {
 		key := fsmtest.CosignKey("verifier/" + id)
 		s.Lines = append(s.Lines, note.Cosign(note.NewCosigner(origin, id, key.Public().(ed25519.PublicKey)), key, s.Checkpoint, 1795000000))

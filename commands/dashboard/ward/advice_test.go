@@ -25,7 +25,7 @@ func TestWardAdvisesNoFlagAndRepeatsNoCaveat(t *testing.T) {
 
 func TestAPreviewAdvisesNoFlagAndRepeatsNoWarning(t *testing.T) {
 	const warning = "p-1 does not join cohort east; --cohort east adds the patient; her rights stay"
-	c := &roster.Change{Summary: roster.Summary{Warnings: []string{warning}}, Lines: []string{"+ p-1 is admitted", "! " + warning, "! p-1 has no strap; see --strap"}}
+	c := &roster.Change{Warnings: []string{warning}, Lines: []string{"+ p-1 is admitted", "! " + warning, "! p-1 has no strap; see --strap"}}
 	var page strings.Builder
 	must.OK(t, templates.ExecuteTemplate(&page, "admission-change", changePage{Change: c}))
 	mustHave(t, page.String(), "p-1 does not join cohort east; her rights stay.", "p-1 is admitted", "p-1 has no strap")

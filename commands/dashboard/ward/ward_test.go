@@ -17,7 +17,7 @@ func TestWard(t *testing.T) {
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.Local)
 	low := 9
 	patch := func(gw, patient string, beat, told time.Duration, battery *int) health.Patch {
-		return health.Patch{Gateway: gw, At: now.Add(-told), PatchState: health.PatchState{Patient: patient, Patch: "patch-1", State: "connected", Battery: battery, LastBeat: now.Add(-beat)}}
+		return health.Patch{Gateway: gw, At: now.Add(-told), Patient: patient, Patch: "patch-1", State: "connected", Battery: battery, LastBeat: now.Add(-beat)}
 	}
 	p := wardOf(wardsim.Judge(&health.Cluster{Nodes: []health.Node{
 		{Path: "verifier/v1", Role: "verifier", Health: "ok"}, {Path: "server/s1", Role: "server", Health: "ok"}, {Path: "server/s2", Role: "server", Health: "unreachable"},
@@ -44,7 +44,7 @@ func TestWard(t *testing.T) {
 func TestWardNamesResidentsAndCallsNoSilentStrapRunning(t *testing.T) {
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.Local)
 	strap := func(patient string, silent time.Duration) health.Patch {
-		return health.Patch{Gateway: "gw-1", At: now, PatchState: health.PatchState{Patient: patient, Patch: "patch-1", State: "running", LastBeat: now.Add(-silent)}}
+		return health.Patch{Gateway: "gw-1", At: now, Patient: patient, Patch: "patch-1", State: "running", LastBeat: now.Add(-silent)}
 	}
 	p := wardOf(wardsim.Judge(&health.Cluster{Nodes: []health.Node{{Path: "gateway/gw-1", Role: "gateway", Health: "ok"}}},
 		map[string][]string{"gw-1": {"p-1", "p-2"}}, []health.Patch{strap("p-1", time.Hour), strap("p-2", time.Minute)}, now), names.Persons{"p-1": {Name: "Huber, Maria", Place: "room 12"}}, now)

@@ -17,8 +17,7 @@ import (
 // streams for a gateway that crashed: stop it and start once more.
 func (l *link) start(control *goble.Characteristic) error {
 	err := l.runSequence(control, l.patch.Start)
-	var refused *setupError
-	if !errors.As(err, &refused) {
+	if _, ok := errors.AsType[*setupError](err); !ok {
 		return err
 	}
 	for _, w := range l.patch.Stop {

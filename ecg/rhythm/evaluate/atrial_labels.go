@@ -47,7 +47,7 @@ func (s AtrialSet) Read(dataDir string) (all []*AtrialLabels, _ error) {
 		}
 		for _, f := range files {
 			name, extension, _ := strings.Cut(f.Name(), ".")
-			l := &AtrialLabels{Labels: Labels{Name: name}, Path: filepath.Join(dir, name)}
+			l := &AtrialLabels{Name: name, Path: filepath.Join(dir, name)}
 			switch extension {
 			case "atr":
 				err = l.readAnnotations(s.ECG)

@@ -27,7 +27,7 @@ type Template struct {
 }
 
 // typical stands in for the dominant beat until one is known. No complex correlates with it.
-var typical = Template{shape: shape{size: 1000, steep: 600, width: One * 55 / 100, blunt: One / 8, spread: One * 9 / 10, duration: 2*One + One/4}, rr: 100}
+var typical = Template{size: 1000, steep: 600, width: One * 55 / 100, blunt: One / 8, spread: One * 9 / 10, duration: 2*One + One/4, rr: 100}
 
 // Known reports whether a dominant beat has been seen.
 func (t *Template) Known() bool { return t.rr > 0 }

@@ -51,7 +51,7 @@ func TestWhenAHistoryIsComplete(t *testing.T) {
 			until   time.Duration // before the start
 			behind  int
 		}{{"p-1", 31 * time.Second, 2}, {"p-1", 30 * time.Second, 1}, {"p-1", 0, 1}, {"p-2", 31 * time.Second, 1}, {"p-2", 29 * time.Second, 0}} {
-			must.OK(t, c.addBatch(patch{Patch: config.Patch{ID: "a", Patient: tt.patient}}, store.PatientBatch{Until: start.Add(-tt.until).UnixMicro()}, start))
+			must.OK(t, c.addBatch(patch{ID: "a", Patient: tt.patient}, store.PatientBatch{Until: start.Add(-tt.until).UnixMicro()}, start))
 			done := false
 			select {
 			case <-c.caughtUp:

@@ -10,7 +10,6 @@ import (
 	"statnet/roles/node/contributor"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
-	"statnet/wire"
 )
 
 // reporting returns the status of a cluster whose first verifier responds as given, and whose other
@@ -18,7 +17,7 @@ import (
 func reporting(c *config.Cluster, first response) *Cluster {
 	responses := map[string]response{}
 	for _, m := range c.Members() {
-		responses[m.Path()] = response{NodeStatus: wire.NodeStatus{Role: m.Role, Health: "ok"}}
+		responses[m.Path()] = response{Role: m.Role, Health: "ok"}
 	}
 	responses["verifier/v1"] = first
 	out := summarise(c, responses)
@@ -35,7 +34,7 @@ func printed(t *testing.T, c *Cluster, f cli.Format) string {
 
 func TestTheCeremonyIsShown(t *testing.T) {
 	says := func(progress string) response {
-		return response{NodeStatus: wire.NodeStatus{Health: "ok", Detail: map[string]string{contributor.StatusKey: progress}}}
+		return response{Health: "ok", Detail: map[string]string{contributor.StatusKey: progress}}
 	}
 	for name, tt := range map[string]struct {
 		first     response
@@ -59,7 +58,7 @@ func TestTheCeremonyIsShown(t *testing.T) {
 
 func TestAnOpenHandoverCountsAsAHold(t *testing.T) {
 	for health, want := range map[string]bool{"the ledger waits for v4 to run and cosign the change of verifiers": true, "ok": false} {
-		c := reporting(fsmtest.ClusterOf(t, fsmtest.Options{}), response{NodeStatus: wire.NodeStatus{Health: health}})
+		c := reporting(fsmtest.ClusterOf(t, fsmtest.Options{}), response{Health: health})
 		c.addRemedies()
 		n, holds := c.Holding()
 		must.Equal(t, holds, want)

@@ -19,7 +19,7 @@ var midEpoch = time.Date(2027, 1, 1, 12, 3, 0, 0, time.UTC)
 
 // saysOfGateway returns the response of a server with a report on the SAMPLEs of gw-1.
 func saysOfGateway(commits string, attached ...string) response {
-	return response{NodeStatus: wire.NodeStatus{Health: healthy, Attached: attached, Detail: map[string]string{wire.CommitsPrefix + "gw-1": commits}}}
+	return response{Health: healthy, Attached: attached, Detail: map[string]string{wire.CommitsPrefix + "gw-1": commits}}
 }
 
 func TestNewKeysWaitForAGatewayOnlyIfItCouldLoseAnEpoch(t *testing.T) {

@@ -70,7 +70,7 @@ func TestADamagedOutcomeNamesItsCauseAndIsFetchedAgain(t *testing.T) {
 // FuzzDecodeOutcome requires that whatever loads can be stored and loaded again, and exported.
 func FuzzDecodeOutcome(f *testing.F) {
 	k := querier.StoredQuery{Record: &record.Query{Statistic: string(stat.Course), From: 300, To: 3900}}
-	c := stat.CourseOf("p-1", "gw-1", []stat.Epoch{{Number: 2, Totals: stat.Totals{N: 300, S1: 300_000, OBS: 300, Pauses: 1}}})
+	c := stat.CourseOf("p-1", "gw-1", []stat.Epoch{{Number: 2, N: 300, S1: 300_000, OBS: 300, Pauses: 1}})
 	packed, err := report.PackCourse(c, time.Hour)
 	must.OK(f, err)
 	s := Stored{Page: &report.Page{}, Courses: report.Courses{packed}}

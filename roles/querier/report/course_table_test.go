@@ -18,7 +18,7 @@ func fourPatients(t *testing.T) Input {
 	from, to := in.Output.Window.From, in.Output.Window.To
 	epochs := func(n, rr int, pauses uint64) (out []stat.Epoch) {
 		for i := range n {
-			e := stat.Epoch{Number: from.Unix()/stat.EpochSeconds + int64(i) + 1, Totals: stat.Totals{OBS: 300, Analysable: 1, Pauses: pauses}}
+			e := stat.Epoch{Number: from.Unix()/stat.EpochSeconds + int64(i) + 1, OBS: 300, Analysable: 1, Pauses: pauses}
 			if pauses > 0 && i < 3 {
 				e.Irregular = 1
 			}

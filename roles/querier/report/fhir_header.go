@@ -47,7 +47,7 @@ func (h BundleHeader) begin() (b bundler, report resource, err error) {
 		own := sha256.Sum256(append(id, h.only...))
 		id = own[:]
 	}
-	b = bundler{id: id, fhirBundle: fhirBundle{Type: "Bundle", Kind: "collection", Timestamp: h.Issued, Entries: []entry{}}}
+	b = bundler{id: id, Type: "Bundle", Kind: "collection", Timestamp: h.Issued, Entries: []entry{}}
 	if h.Synthetic {
 		b.meta.Security = []coding{{"http://terminology.hl7.org/CodeSystem/v3-ActReason", "HTEST", "test health data"}}
 	}

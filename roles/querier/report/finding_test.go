@@ -73,7 +73,7 @@ func TestFinding(t *testing.T) {
 // TestRecordedLength checks that variability is reported for the recorded time.
 func TestRecordedLength(t *testing.T) {
 	for seconds, want := range map[uint64]time.Duration{0: 0, 1800: 30 * time.Minute, 83_000: 24 * time.Hour, 86_400: 24 * time.Hour} {
-		o := Output{Window: OutputWindow{From: time.Unix(0, 0), To: time.Unix(86_400, 0)}, Result: stat.Result{Patients: stat.Cell{Count: 2}},
+		o := Output{Window: OutputWindow{From: time.Unix(0, 0), To: time.Unix(86_400, 0)}, Patients: stat.Cell{Count: 2},
 			Coverage: Coverage{ObservedSeconds: stat.Cell{Count: 2 * seconds}}}
 		if got := meanRecorded(o); got != want {
 			t.Errorf("%d s of each patient's day = %v, want %v", seconds, got, want)
@@ -132,7 +132,7 @@ func TestSlowTrendNamesGapsOfItsOwnTime(t *testing.T) {
 }
 
 func TestTheEndOfAFileIsNoGap(t *testing.T) {
-	c := stat.CourseOf("", "", []stat.Epoch{{Totals: stat.Totals{REJ: 140, OBS: 200}, ECG: &event.Summary{}}})
+	c := stat.CourseOf("", "", []stat.Epoch{{REJ: 140, OBS: 200, ECG: &event.Summary{}}})
 	must.Equal(t, GapsMayExplainSlowRate(c, 200*time.Second), false)
 	must.Equal(t, GapsMayExplainSlowRate(c, 250*time.Second), true)
 }

@@ -138,7 +138,7 @@ func (h Holter) firstWithStrip(e stat.Event) stat.Event {
 }
 
 func (h Holter) paneOfEvent(e stat.Event) pane {
-	p := pane{Mark: chart.Mark{At: e.From.Local()}, strip: h.StripOf(e), title: e.AsFinding().Describe(h.clock), look: h.isOpen(e), event: &e}
+	p := pane{At: e.From.Local(), strip: h.StripOf(e), title: e.AsFinding().Describe(h.clock), look: h.isOpen(e), event: &e}
 	if p.strip != nil && p.strip.From.After(e.From) {
 		p.At = p.strip.From.Local()
 	}
@@ -156,7 +156,7 @@ func shortName(e stat.Event) string {
 
 // paneOfStrip names a strip that is not the strip of a finding.
 func (h Holter) paneOfStrip(s *stat.ECG) pane {
-	p := pane{Mark: chart.Mark{At: s.From.Local(), Quiet: true}, strip: s, name: "ECG " + h.clock(s.From), title: "ECG at " + h.clock(s.From)}
+	p := pane{At: s.From.Local(), Quiet: true, strip: s, name: "ECG " + h.clock(s.From), title: "ECG at " + h.clock(s.From)}
 	during := func(e stat.Event) bool { return e.IsEpisode() && touches(e, *s) }
 	for _, e := range h.Events {
 		if e.Kind == event.Artefact && during(e) {

@@ -20,8 +20,8 @@ func TestTheReportHasTheVarianceOfAllEpochs(t *testing.T) {
 	}
 	for rejected, isCautioned := range map[uint64]bool{2: false, 3: true} {
 		c := stat.CourseOf("p-1", "gw-1", []stat.Epoch{
-			{Number: 1, Totals: stat.Totals{N: 9, S1: 9 * 900, S2: 9 * 900 * 900, OBS: 10, REJ: rejected}},
-			{Number: 2, Totals: stat.Totals{N: 9, S1: 9 * 1100, S2: 9 * 1100 * 1100, OBS: 10}},
+			{Number: 1, N: 9, S1: 9 * 900, S2: 9 * 900 * 900, OBS: 10, REJ: rejected},
+			{Number: 2, N: 9, S1: 9 * 1100, S2: 9 * 1100 * 1100, OBS: 10},
 		})
 		must.Equal(t, c.RRVariance, "10588.235294")
 		must.Contains(t, draw(c), "RR variance</dt><dd>10\u202f588")

@@ -60,7 +60,7 @@ func hoursOf(o Output) (out []hour) {
 }
 
 func hourOf(from, to int64, rate stat.Decimal, patients, beats *stat.Cell) hour {
-	h := hour{Hour: chart.Hour{From: localTime(from)}, to: localTime(to), rate: rate, patients: patients, noBeats: beats != nil && *beats == stat.Cell{}}
+	h := hour{From: localTime(from), to: localTime(to), rate: rate, patients: patients, noBeats: beats != nil && *beats == stat.Cell{}}
 	h.Mean, h.Known = rate.Float()
 	h.Low, h.High = h.Mean, h.Mean
 	return h

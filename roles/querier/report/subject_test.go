@@ -49,7 +49,7 @@ func TestWhenAResultCountsItsUnrecordedPatients(t *testing.T) {
 			"1 of 2 patients (named: a, b)", "1 of 2 patients was recorded"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := Output{Subject: Subject{Cohort: "all", Eligible: 29}, Result: stat.Result{Patients: stat.Cell{Count: 20}}}
+			o := Output{Cohort: "all", Eligible: 29, Patients: stat.Cell{Count: 20}}
 			tt.change(&o)
 			o.NoteUnrecorded()
 			must.Equal(t, describePatients(o), tt.row)

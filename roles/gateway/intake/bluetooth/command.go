@@ -38,8 +38,7 @@ func runRadio(ctx context.Context, out *os.File) error {
 	// cannot drop them, of which the gateway has warned.
 	_ = host.DropCapabilities()
 	err := radio.Run(ctx, os.Stdin, out)
-	var exit *radio.ExitError
-	if errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*radio.ExitError](err); ok {
 		return &cli.Error{Code: cli.Unavailable, What: "radio child", Cause: exit.Error(), Next: "statnet doctor", Err: err}
 	}
 	return err

@@ -68,7 +68,7 @@ func (t AFTimeline) Whole() template.HTML {
 
 // drawDays draws the days under each other, on one axis of the time of day.
 func (t AFTimeline) drawDays(v *canvas) float64 {
-	a := area{canvas: v, Course: Course{To: time.Time{}.Add(24 * time.Hour)}, left: laneNamesWidth, right: 48}
+	a := area{canvas: v, To: time.Time{}.Add(24 * time.Hour), left: laneNamesWidth, right: 48}
 	if v.narrow {
 		a.left = 50
 	}

@@ -45,7 +45,7 @@ func TestCurvesSheet(t *testing.T) {
 	x, y := Range{Low: 1, High: 100, Log: true}, Range{Low: 1, High: 100, Log: true}
 	svg := CurvesSheet([]string{"a < b"}, Curves{Plot{X: x, Y: y}, []Curve{
 		{Name: "<total>", Points: []Point{{1, 1}, {10, 10}, {100, 100}}}, {Name: "others", Points: []Point{{10, 20}}, Quoted: true}}},
-		Curves{Plot: Plot{Title: "nothing"}, Curves: []Curve{{Name: "a", Points: []Point{{1, 1}}}}})
+		Curves{Title: "nothing", Curves: []Curve{{Name: "a", Points: []Point{{1, 1}}}}})
 	shapes(t, svg)
 	line := svg[strings.LastIndex(svg, "points="):] // the curve, after its key
 	var p [3]Point
