@@ -32,6 +32,9 @@ jobs:
           path: statnet
           fetch-depth: 0 # the upgrade tests build released commits
           persist-credentials: false
+      - uses: actions/setup-node@6044e13b5dc448c55e2357c09f80417699197238 # v6.2.0
+        with:
+          node-version: 26
       # A cache is found only with the compression that saved it. That is zstd once a test has installed it.
       - run: test/need.sh zstd
         timeout-minutes: 15

@@ -38,7 +38,6 @@ func newPipeline(t *testing.T) pipeline {
 	p.install(filepath.Join(p.dir, "test/tmpdir.sh"), "#!/bin/sh\necho \"$HOME\"\n")
 	p.install(filepath.Join(p.dir, "test/stranger.sh"), "#!/bin/sh\nexec \"$@\"\n")
 	p.install(filepath.Join(p.home, "make"), recordingMake)
-	p.install(filepath.Join(p.home, "micromamba"), "#!/bin/sh\nexit 1\n")
 	p.commit("2027-01-02T01:04:05Z")
 	return p
 }
