@@ -76,6 +76,18 @@ func TestAClinicalRuleDoesNotLowerTheCellsOfAStudy(t *testing.T) {
 	})
 }
 
+func TestAnUnusedClinicalRuleDoesNotLowerTheCellsOfPooledResearch(t *testing.T) {
+	const care = ", {querier: dr-a, statistics: [mean], signals: [rr], cohorts: [twenty], min_cohort: 3, purpose: clinical}"
+	inBothModes(t, "two researchers", func(t *testing.T, proofs bool) {
+		c := studyOfCohorts(t, proofs, care, map[string][2]int{"twenty": {1, 20}, "seventeen": {1, 17}})
+		first, refusal := c.askHonestly(studyQuery{doctor, mean(), "twenty", 3, 1})
+		must.Equal(t, refusal, "")
+		if second, _ := c.askHonestly(studyQuery{colleague, mean(), "seventeen", 3, 1}); second != nil {
+			must.Equal(t, smallestCellOf([]*fsm.Query{first, second}) >= 10, true)
+		}
+	})
+}
+
 // The querier could name nine patients until five minutes before the end of their day. All without the half are they and one stranger.
 func TestAlmostKnownPatientsGiveNoCover(t *testing.T) {
 	all, named := Sum{}, map[record.Pseudonym]uint64{}

@@ -146,6 +146,7 @@ type twin struct {
 	patients []record.Pseudonym // those whom it counts, or may count while it is open
 	members  []record.Pseudonym
 	cohort   record.Hash // the digest of members
+	gaps     []record.Gap
 }
 
 func (t twin) counts(m member) bool { return slices.Contains(t.patients, m.pseudonym) }
@@ -158,12 +159,12 @@ func (g *Gateway) twinsOf(q *fsm.Query) (released, open []twin) {
 	g.Ledger.View(func(s *fsm.State) {
 		for _, other := range s.ReleasedQueries(0) {
 			if isTwin(other) {
-				released = append(released, twin{other.ID, other.Proven(), other.IncludedPatients(), other.Patients, other.Record.CohortHash})
+				released = append(released, twin{other.ID, other.Proven(), other.IncludedPatients(), other.Patients, other.Record.CohortHash, other.Record.Without})
 			}
 		}
 		for _, other := range s.OpenQueries() {
 			if isTwin(other) && !other.Released() {
-				open = append(open, twin{other.ID, other.Proven(), other.Patients, other.Patients, other.Record.CohortHash})
+				open = append(open, twin{other.ID, other.Proven(), other.Patients, other.Patients, other.Record.CohortHash, other.Record.Without})
 			}
 		}
 	})

@@ -96,11 +96,15 @@ func (g *Gateway) newestWindowEnd(p *plan) (end int64) {
 	return max(end, p.to)
 }
 
-// repeats reports whether a released result has this statistic, cohort and window, and counts the patient. She is
+// repeats reports whether a released result has this statistic, cohort and window, and counts the patient with the same gaps. She is
 // then counted as she was, even if the release that counted her took a part of her file or needed no analysable epoch.
 func (p *plan) repeats(m member) bool {
-	hasGap := slices.ContainsFunc(p.query.Record.Without, func(x record.Gap) bool { return x.Patient == m.pseudonym })
-	return !hasGap && slices.ContainsFunc(p.twins, func(t twin) bool { return t.cohort == p.query.Record.CohortHash && t.counts(m) })
+	gapsIn := func(gaps []record.Gap) []record.Gap {
+		return slices.DeleteFunc(slices.Clone(gaps), func(x record.Gap) bool { return x.Patient != m.pseudonym })
+	}
+	return slices.ContainsFunc(p.twins, func(t twin) bool {
+		return t.cohort == p.query.Record.CohortHash && t.counts(m) && slices.Equal(gapsIn(t.gaps), gapsIn(p.query.Record.Without))
+	})
 }
 
 // closedBeats returns a patient's sums over her recorded epochs in [from, to), as far as they are closed.

@@ -106,7 +106,7 @@ func describeOmissions(gateway string, anew, omitted int, missing ...string) (wa
 		warnings = append(warnings, fmt.Sprintf("%s reset the commitment chains of %d of its patients, after a lost disk or a change of gateway or source: their earlier recordings are missing", gateway, anew))
 	}
 	if omitted > 0 {
-		warnings = append(warnings, fmt.Sprintf("%s omitted %d of its patients%s, although it recorded them in this window: they had no usable heartbeats, or the gateway has lost or withholds their data", gateway, omitted, listOmitted(omitted, missing)))
+		warnings = append(warnings, fmt.Sprintf("%s omitted %d of its patients%s, although it recorded them in this window: they had no usable heartbeats, their patch was removed, or the gateway has lost or withholds their data", gateway, omitted, listOmitted(omitted, missing)))
 	}
 	return warnings
 }

@@ -108,7 +108,7 @@ func incomplete(k failure.NoResult, awaited []string) wording {
 	case record.AnyDeclined(k.Excluded, record.DeclinedPolicy):
 		w.terminal.Next = "the gateway's log says why it has declined; if an identical query is still open, repeat this one when that has ended"
 		if k.Repeats != nil {
-			w.terminal.Next += fmt.Sprintf("; if a recording was replaced or lost since %s, %s%s", k.Repeats.Whose, otherPatients, orOpen(k.Repeats))
+			w.terminal.Next += fmt.Sprintf("; if a recording was replaced or lost since %s, or statnet 0.11 released that, %s%s", k.Repeats.Whose, otherPatients, orOpen(k.Repeats))
 		}
 	case record.AnyDeclined(k.Excluded, record.DeclinedImporting):
 		w.terminal.Next += "; a recording that has only just ended counts from " + report.FormatDayTime(k.Ready) + " on, and one that has not ended counts later"

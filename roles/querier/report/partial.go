@@ -32,11 +32,14 @@ func (s *Shortfall) concerns(patient string) bool {
 }
 
 // Next returns the step that follows a partial result. No node is at fault if all the missing time is
-// suppressed or unprovable.
+// suppressed, erased or unprovable.
 func (s *Shortfall) Next() string {
-	mayCome := func(p MissingPart) bool { return !p.Unprovable && p.Reason != "suppressed" }
+	mayCome := func(p MissingPart) bool { return !p.Unprovable && p.Reason != "suppressed" && p.Reason != "erased" }
 	if s == nil || s.Unlisted > 0 || slices.ContainsFunc(s.Missing, mayCome) {
 		return "statnet status"
+	}
+	if slices.ContainsFunc(s.Missing, func(p MissingPart) bool { return p.IsOfStudy }) {
+		return "use the result as it is, and report how many members it lacks"
 	}
 	return "use the result as it is, or query a window without that time"
 }

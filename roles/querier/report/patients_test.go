@@ -58,6 +58,13 @@ func TestAStudysHeadlineCountsEveryMemberThatItLacks(t *testing.T) {
 	must.Equal(t, o.Partial.Title, "Partial result: lacks 3 of 13 patients.")
 }
 
+func TestAnErasureLeavesNothingToRepair(t *testing.T) {
+	s := Shortfall{Missing: []MissingPart{{Reason: "erased", IsOfStudy: true}}}
+	must.Contains(t, s.Next(), "report how many members")
+	s.Missing = append(s.Missing, MissingPart{Reason: "gateway_silent"})
+	must.Equal(t, s.Next(), "statnet status")
+}
+
 func TestPatientsAsJSON(t *testing.T) {
 	var got map[string]json.RawMessage
 	must.OK(t, json.Unmarshal([]byte(printedAs(t, cli.JSON, patientsInput(t, tenPatients).Output)), &got))
