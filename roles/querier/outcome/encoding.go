@@ -2,6 +2,7 @@ package outcome
 
 import (
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
@@ -32,14 +33,14 @@ func (s Stored) Encode(w io.Writer) error {
 // stored hundreds of megabytes in it.
 type outcomeDecoder struct {
 	Stored
-	in          *json.Decoder
+	in          *jsontext.Decoder
 	query       querier.StoredQuery
 	brief       bool // see [LoadBrief]
 	addedEvents bool // 0.3 or earlier has stored a course without events
 }
 
 func decodeOutcome(r io.Reader, k querier.StoredQuery, brief bool) (Stored, error) {
-	d := &outcomeDecoder{in: json.NewDecoder(r), query: k, brief: brief}
+	d := &outcomeDecoder{in: jsontext.NewDecoder(r), query: k, brief: brief}
 	err := d.decodeEach('{', d.decodeMember)
 	if err == nil {
 		err = d.checkComplete()
@@ -51,38 +52,40 @@ func decodeOutcome(r io.Reader, k querier.StoredQuery, brief bool) (Stored, erro
 }
 
 // decodeEach reads the brackets of an object or a list, and calls element until it has read what is between them.
-func (d *outcomeDecoder) decodeEach(open json.Delim, element func() error) error {
-	got, err := d.in.Token()
-	if err == nil && got != open {
+func (d *outcomeDecoder) decodeEach(open jsontext.Kind, element func() error) error {
+	got, err := d.in.ReadToken()
+	if err == nil && got.Kind() != open {
 		return fmt.Errorf("want %s before byte %d", open, d.in.InputOffset())
 	}
-	for err == nil && d.in.More() {
+	for err == nil && d.in.PeekKind() != '}' && d.in.PeekKind() != ']' {
 		err = element()
 	}
 	if err == nil {
-		_, err = d.in.Token()
+		_, err = d.in.ReadToken()
 	}
 	return err
 }
 
 func (d *outcomeDecoder) decodeMember() error {
-	key, err := d.in.Token()
+	name, err := d.in.ReadToken()
 	if err != nil {
 		return err
 	}
+	key := name.String()
 	if key == "courses" {
 		return d.decodeEach('[', d.decodeCourse)
 	}
-	field, known := map[json.Token]any{"from": &d.From, "to": &d.To, "page": &d.Page, "csv": &d.Sheet, "fhir": &d.FHIR, "why": &d.Why, "fhir_header": &d.Bundle}[key]
-	if !known || d.brief && (key == "csv" || key == "fhir") {
-		field = new(json.RawMessage)
+	text, err := d.in.ReadValue()
+	field, known := map[string]any{"from": &d.From, "to": &d.To, "page": &d.Page, "csv": &d.Sheet, "fhir": &d.FHIR, "why": &d.Why, "fhir_header": &d.Bundle}[key]
+	if err != nil || !known || d.brief && (key == "csv" || key == "fhir") {
+		return err
 	}
-	return d.in.Decode(field)
+	return json.Unmarshal(text, field)
 }
 
 func (d *outcomeDecoder) decodeCourse() error {
-	var text json.RawMessage
-	if err := d.in.Decode(&text); err != nil {
+	text, err := d.in.ReadValue()
+	if err != nil {
 		return err
 	}
 	c, err := d.parseCourse(text)
@@ -98,7 +101,7 @@ func (d *outcomeDecoder) window() (from, to time.Time) {
 	return time.Unix(int64(d.query.Record.From), 0).UTC(), time.Unix(int64(d.query.Record.To), 0).UTC()
 }
 
-func (d *outcomeDecoder) parseCourse(text json.RawMessage) (report.Course, error) {
+func (d *outcomeDecoder) parseCourse(text jsontext.Value) (report.Course, error) {
 	from, to := d.window()
 	if text[0] != '{' {
 		var packed []byte
@@ -122,7 +125,7 @@ func (d *outcomeDecoder) parseCourse(text json.RawMessage) (report.Course, error
 }
 
 func (d *outcomeDecoder) checkComplete() error {
-	switch _, err := d.in.Token(); {
+	switch _, err := d.in.ReadToken(); {
 	case !errors.Is(err, io.EOF):
 		return errors.New("data follows the result")
 	case d.Page == nil && d.Why == nil:
