@@ -133,7 +133,7 @@ func followLedger(ctx context.Context, written *provision.Written, querier strin
 	stopped := make(chan error, 1)
 	follow, stop := context.WithCancel(ctx)
 	go func() { stopped <- f.Run(follow) }()
-	defer func() { stop(); <-stopped }()
+	defer func() { stop(); <-stopped }() //nolint:errcheck // it ends because it is stopped
 	if err := f.Until(ctx, func(s *fsm.State) bool { return s.Size() > 0 && len(s.OpenQueries()) == 0 }); err != nil {
 		return err
 	}
