@@ -165,7 +165,7 @@ func TestNoIntervals(t *testing.T) {
 		"samples without a rate":     {rows("", func(b beat) string { return fmt.Sprint(b.at / 2) }), ErrRate.Error()},
 		"samples in three columns":   {rows("peak;type;x\n", func(b beat) string { return fmt.Sprintf("%d;N;", b.at/4) }), ErrRate.Error()},
 		"samples on a line":          {strings.Join(strings.Fields(rows("", func(b beat) string { return fmt.Sprint(b.at) })), ","), ErrRate.Error()},
-		"heart rates, one a second":  {rows("time_s,hr\n", func(b beat) string { return fmt.Sprintf("%d,%d", b.i, 70+b.i%3) }), "no column of RR intervals"},
+		"heart rates, one a second":  {rows("time_s,hr\n", func(b beat) string { return fmt.Sprintf("%d,%d", b.i, 70+b.i%3) }), "column 2 holds heart rates"},
 		"a report without intervals": {"Results\n\nMean RR;845\nSDNN;45\n\nSpectrum\nHz;ms2\n0.01;3\n0.02;5\n0.03;4\n", ""},
 	} {
 		got, says, err := beatsOf(tt.text, 0, Options{})
