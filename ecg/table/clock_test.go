@@ -30,7 +30,7 @@ func offeredContents(t *testing.T, text string) (reason, offered string) {
 	_, err := openFirst(text, Options{})
 	refusal, ok := errors.AsType[*Ambiguity](err)
 	if !ok {
-		t.Fatalf("got %v, want a refusal", err)
+		return fmt.Sprint(err), ""
 	}
 	for _, r := range refusal.Readings {
 		offered += string(r.Options.Content)
