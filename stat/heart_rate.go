@@ -14,10 +14,9 @@ const slowest = 12
 // the intervals, to the millisecond. It returns nil if there is no time, or if the rate is below
 // slowest, which means that beats were missed.
 //
-// The first beat after a gap has no interval and is in no sum, although its time was observed. Such
-// beats are added as far as the sums prove them, but only up to [Sums.rateIfBlocked]: the observed
-// time lacks the last fraction of a second before each gap, and in a list of intervals it lacks the
-// time of these beats, too.
+// The first beat after a gap has no interval and is in no sum. Its time counts as observed in epochs
+// of 0.11, and where [Segments.Observed] has to keep it. Such beats are added as far as the sums prove
+// them, but only up to [Sums.rateIfBlocked], because other epochs lack their time, too.
 func (s *Sums) heartRate() *big.Rat {
 	if s.REJ == 0 && s.S1 > 0 {
 		return times(fraction(s.N, s.S1), 60_000, 1)

@@ -39,7 +39,7 @@ type Totals struct {
 	NIRR uint64 // pairs with 16·|ΔRR| > the earlier RR (6.25 %)
 	H1   uint64 // Σ h, h = instantaneous heart rate in 0.1/min
 	H2   uint64 // Σ h², 0.01/min²
-	OBS  uint64 // whole seconds observed, in the epoch where each begins
+	OBS  uint64 // whole seconds observed, in the epoch where each begins; see [Segments.Observed]
 	REJ  uint64 // rejected beats (declared, not derived from accepted ones)
 
 	Analysable uint64 // epochs whose rhythm can be classified, see CountRhythm
