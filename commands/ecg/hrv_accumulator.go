@@ -72,14 +72,15 @@ type hrvAccumulator struct {
 	plot      bool // keep the intervals
 
 	intervalChain
-	counts                beatCounts
-	chosen, observed, raw selection
-	all                   screen.Sums // of all intervals as a gateway counts them, whatever the selection
-	pauseEnds             []int64     // microseconds
-	pauseMidpoints        []int64     // the middles of the pauses over 3 s, microseconds
-	unreliable            string      // see hrvResult
-	firstBeatAt, totalRR  int64       // a list's first beat, and the sum of its numbers; microseconds
-	plotted               []plottedInterval
+	counts               beatCounts
+	chosen, raw          selection
+	measured             stat.Segments // gives the heart rate
+	all                  screen.Sums   // of all intervals as a gateway counts them, whatever the selection
+	pauseEnds            []int64       // microseconds
+	pauseMidpoints       []int64       // the middles of the pauses over 3 s, microseconds
+	unreliable           string        // see hrvResult
+	firstBeatAt, totalRR int64         // a list's first beat, and the sum of its numbers; microseconds
+	plotted              []plottedInterval
 }
 
 // putListed takes a beat from a list of intervals. Its time may be a date, so it counts from the first beat.
@@ -105,7 +106,7 @@ func (f *hrvAccumulator) put(b detectedBeat) error {
 	inLimits := x.rr >= f.low && x.rr <= f.high
 	used := chosen && observed && inLimits
 	f.chosen.put(x, used)
-	f.observed.put(x, observed)
+	f.measured.Put(x.rr)
 	f.raw.put(x, x.flags&ecg.Range == 0)
 	f.counter.Put(x.rr)
 	if x.rr > f.pauseMS && observed && !x.poor {
