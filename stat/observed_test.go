@@ -95,3 +95,14 @@ func TestGapsAreNotCorrectedTwice(t *testing.T) {
 		})
 	}
 }
+
+func TestEpochsToWhichAQuerierAddsNoBeats(t *testing.T) {
+	for name, sums := range map[string]stat.Totals{
+		"no interval is rejected": {N: 160, S1: 160_000, M: 80, OBS: 250},
+		"none is accepted":        {REJ: 160, OBS: 250},
+	} {
+		if got := segmentsOf(80, 920, 1080).Observed(sums); got != 161 {
+			t.Errorf("%s: got %d s, want 161", name, got)
+		}
+	}
+}
