@@ -14,5 +14,5 @@ func TestAFindingWithAllIntervalsKeepsTheHeartRate(t *testing.T) {
 		page.Figures = append(page.Figures, report.Figure{Name: name, Value: "1"})
 	}
 	e := entry{StoredQuery: storedVariance("v1 rr all=1"), Shown: &outcome.Stored{Page: page}}
-	must.Equal(t, e.Detail(), "RR variance: 1; Variance of all intervals: 1; RMSSD of all intervals: 1; Mean heart rate: 1")
+	must.Equal(t, e.Detail(), "Variance of all intervals: 1; Variance without irregular beats: 1; RMSSD of all intervals: 1; Mean heart rate: 1")
 }

@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"testing"
+	"time"
 
 	"statnet/chain/record"
 	"statnet/roles/querier"
@@ -14,7 +15,7 @@ func storedVariance(params string) querier.StoredQuery {
 	return querier.StoredQuery{Record: &record.Query{Statistic: "variance", Params: []byte(params)}}
 }
 
-// A weekly variance must still be compared with those from before the upgrade.
+// A weekly reminder from before the upgrade must still see its repetitions.
 func TestAVarianceWithAllIntervalsRepeatsOneWithout(t *testing.T) {
 	must.Equal(t, comparedParams(storedVariance("v1 rr all=1")), comparedParams(storedVariance("v1 rr")))
 	must.Equal(t, string(comparedParams(storedVariance("v1 hr"))), "v1 hr")
@@ -26,6 +27,22 @@ func TestTheListHasAllIntervalsAndTheIrregularBeats(t *testing.T) {
 		page.Figures = append(page.Figures, report.Figure{Name: name, Value: "1"})
 	}
 	e := entry{StoredQuery: storedVariance("v1 rr all=1"), Shown: &outcome.Stored{Page: page}}
-	must.Equal(t, e.Answer(), "RR variance: 1")
-	must.Equal(t, e.Detail(), "Variance of all intervals: 1; RMSSD of all intervals: 1; Mean heart rate: 1; Irregular or disturbed: 1")
+	must.Equal(t, e.Answer(), "Variance of all intervals: 1")
+	must.Equal(t, e.Detail(), "Variance without irregular beats: 1; RMSSD of all intervals: 1; Mean heart rate: 1; Irregular or disturbed: 1")
+}
+
+func TestVariancesAreComparedByTheFigureThatLeads(t *testing.T) {
+	day := time.Date(2026, 12, 21, 9, 0, 0, 0, time.UTC)
+	stored := func(daysAgo int, accepted, all string) entry {
+		e := at(day.AddDate(0, 0, -daysAgo), "", "p", "", false)
+		e.Shown.Page.Figures = []report.Figure{{Name: "RR variance", Value: accepted, Unit: "ms², 2 h"}}
+		if all != "" {
+			e.Shown.Page.Figures = append(e.Shown.Page.Figures, report.Figure{Name: "Variance of all intervals", Value: all, Unit: "ms²"})
+		}
+		return e
+	}
+	for want, before := range map[string]entry{"up from 500 ms², 2 h": stored(1, "400", "500"), "": stored(1, "400", "")} {
+		got, _ := describeChange(before, stored(0, "300", "900"))
+		must.Equal(t, got, want)
+	}
 }

@@ -119,13 +119,16 @@ func (t *tour) showScenes(ctx context.Context) error {
 	return nil
 }
 
+// acceptedRow labels the variance of the accepted intervals, which the last scene finds in the receipt.
+const acceptedRow = "Without irregular beats"
+
 func (t *tour) showVariance(ctx context.Context) error {
 	t.heading("1. A doctor queries the ward. Only the total is decrypted.")
 	out, err := t.command(ctx, provision.DefaultQuerier, cli.OK, varianceQuery...)
 	if err != nil {
 		return err
 	}
-	return t.quoteRows(out.text, "RR variance", "Mean heart rate", "Irregular or disturbed", "gateways", "verified")
+	return t.quoteRows(out.text, "All intervals", acceptedRow, "Mean heart rate", "Irregular or disturbed", "gateways", "verified")
 }
 
 // showArrhythmia returns the ID of its query.
@@ -191,7 +194,7 @@ func (t *tour) showFalseSum(ctx context.Context, attack *trial) error {
 	if err := attack.checkOutcome(l, attack.Kind.Code, right); err != nil {
 		return err
 	}
-	return t.quoteRows(out.text, "RR variance", "gateways", "excluded")
+	return t.quoteRows(out.text, acceptedRow, "gateways", "excluded")
 }
 
 // beyondTheLine matches the parts of an audited result that do not fit on its line: the figures of all

@@ -22,7 +22,7 @@ import (
 const indent = "   "
 
 // labelWidth is the width of the first column of quoted rows.
-const labelWidth = len("Irregular or disturbed  ")
+const labelWidth = len(acceptedRow + "  ")
 
 // commandOutput holds what a command of the tour wrote.
 type commandOutput struct {

@@ -26,7 +26,7 @@ func TestTourClaimsNothingThatDidNotHappen(t *testing.T) {
 		says     string
 	}{
 		{"a partial result", "3", t.Context(), cli.Unexpected, "--window 24h ended with exit code 3, want 0"},
-		{"a result without a variance", "0", t.Context(), cli.Unexpected, `no row "RR variance"`},
+		{"a result without a variance", "0", t.Context(), cli.Unexpected, `no row "All intervals"`},
 		{"an interrupt", "0", over, cli.Interrupted, "context canceled"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

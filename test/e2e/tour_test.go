@@ -20,7 +20,7 @@ func TestDemoTour(t *testing.T) {
 	defer os.RemoveAll(tmp)
 	t.Setenv("TMPDIR", tmp)
 	const (
-		variance = `   RR variance +[1-9].*\d ms²`
+		variance = `   Without irregular beats  variance [1-9].*\d ms²`
 		trace    = `   [\x{2800}-\x{28ff}]{75}`
 		patient  = `\$ statnet query --stat course --patient p-0003 --window 24h --ecg`
 	)
@@ -30,9 +30,10 @@ func TestDemoTour(t *testing.T) {
 		`The proofs use INSECURE TEST KEYS.*`,
 		``, `1\. .*`,
 		`   dr-a\$ statnet query --stat variance --window 24h`,
+		`   All intervals +variance [1-9].*\d ms², RMSSD \d+ ms`,
 		variance,
 		`   Mean heart rate +\d+/min`,
-		`   Irregular or disturbed  \d+\.\d % of the beats`,
+		`   Irregular or disturbed +\d+\.\d % of the beats`,
 		`   gateways +3 of 3`,
 		`   verified +by 3 of 3 verifiers, with proofs`,
 		``, `2\. .*`,

@@ -65,6 +65,7 @@ var matchedTexts = map[string][]string{
 	"roles/querier/report": {
 		"ok", "look", "stop",
 		"Their heartbeats are simulated.",
+		"Variance of all intervals", "SD of all intervals", "RR variance", "SDNN (root of RR variance)", "Pooled SD (root of RR variance)",
 		"run on one computer. Its administrator can decrypt every gateway's sums.",
 		"run on one computer. The ledger does not tolerate its failure or a dishonest administrator.",
 		"The proof keys were made on one computer, whose administrator could forge proofs.",

@@ -19,6 +19,22 @@ const (
 	allRMSSDLabel    = "all_intervals_rmssd"
 )
 
+// Names by which [Page.leadWithAllIntervals] finds the figure in stored pages.
+const allVarianceName, allStdDevName = "Variance of all intervals", "SD of all intervals"
+
+// acceptedOnly says what a variance or standard deviation leaves out, beside that of all intervals.
+const acceptedOnly = "without irregular beats"
+
+// acceptedNames adds [acceptedOnly] to the names of a stored page's figures and rows.
+var acceptedNames = strings.NewReplacer(
+	"RR variance", "Variance "+acceptedOnly,
+	"SDNN (root of RR variance)", "SDNN "+acceptedOnly,
+	"SDNN", "SDNN "+acceptedOnly,
+	"Pooled SD (root of RR variance)", "Pooled SD "+acceptedOnly,
+	"Pooled SD of RR intervals", "Pooled SD "+acceptedOnly,
+	" patients", " patients, "+acceptedOnly,
+)
+
 // declaredSums says what the proofs show of the sums of all intervals.
 const declaredSums = "the sums of rejected intervals are declared, within proven bounds"
 
@@ -30,9 +46,9 @@ func allFields(o Output) []field {
 		return nil
 	}
 	const note = "with irregular beats"
-	spread := field{label: allVarianceLabel, name: "Variance of all intervals", exact: all.Variance, unit: "ms2", note: note}
+	spread := field{label: allVarianceLabel, name: allVarianceName, exact: all.Variance, unit: "ms2", note: note}
 	if o.Statistic == stat.StdDev {
-		spread = field{label: allStdDevLabel, name: "SD of all intervals", exact: all.StdDev, unit: "ms", note: note}
+		spread = field{label: allStdDevLabel, name: allStdDevName, exact: all.StdDev, unit: "ms", note: note}
 	}
 	return []field{spread, {label: allRMSSDLabel, name: "RMSSD of all intervals", exact: all.RMSSD, unit: "ms", note: note}}
 }
@@ -48,6 +64,27 @@ func allRows(o Output) [][]string {
 		spread = "SD"
 	}
 	return [][]string{{"All intervals", fmt.Sprintf("%s %s, RMSSD %s", spread, fields[0].textWithUnit(), fields[1].textWithUnit())}}
+}
+
+// shortSpreadNames shortens the name of a value in the terminal's row of [acceptedOnly].
+var shortSpreadNames = strings.NewReplacer(displayNames["variance"], "variance", displayNames["pooled_stddev"], "pooled SD")
+
+// leadWithAllIntervals moves the variance or standard deviation of all intervals to the front, and
+// names what the others leave out. Pages are stored in the order of statnet 0.11, so that its results
+// are shown and compared alike.
+func (r *Page) leadWithAllIntervals() {
+	at := slices.IndexFunc(r.Figures, func(f Figure) bool { return f.Name == allVarianceName || f.Name == allStdDevName })
+	if at < 1 {
+		return
+	}
+	r.Figures, r.Table.Rows = slices.Concat(r.Figures[at:at+1], r.Figures[:at], r.Figures[at+1:]), slices.Clone(r.Table.Rows)
+	r.Figures[0].Unit, r.Figures[1].Unit = r.Figures[1].Unit, r.Figures[0].Unit // the first states the recorded time
+	for i, f := range r.Figures {
+		r.Figures[i].Name = acceptedNames.Replace(f.Name)
+	}
+	for i, row := range r.Table.Rows {
+		r.Table.Rows[i].Name = acceptedNames.Replace(row.Name)
+	}
 }
 
 // allFigures returns the page's figures of all intervals, without those that have no value.

@@ -30,7 +30,7 @@ func TestOnePatientBesideAPureBigeminyHasNoParts(t *testing.T) {
 	in := withAllIntervals(t, stat.Variance, 2100)
 	in.Output.Patients.Count, in.Output.OnlyInAll = 2, stat.Bounds{Least: 1, Most: 1}
 	must.ContainsIf(t, printedAs(t, cli.Table, in.Output), "between", false)
-	must.Contains(t, document(t, in.WriteHTML), "SDNN (root of RR variance)")
+	must.Contains(t, document(t, in.WriteHTML), "SDNN without irregular beats, ms")
 }
 
 func TestACohortsDeviationHasFiveFigures(t *testing.T) {

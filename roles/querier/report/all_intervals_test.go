@@ -24,32 +24,46 @@ func answerLines(in Input) []string {
 	return lines
 }
 
-func TestAllIntervalsFollowTheValue(t *testing.T) {
+func TestAllIntervalsComeFirst(t *testing.T) {
 	in := withAllIntervals(t, stat.Variance, 2100)
 	must.Equal(t, answerLines(in), []string{
-		"RR variance             10\u202f005 ms²",
-		"All intervals           variance 50\u202f012 ms², RMSSD 600 ms",
-		"Mean heart rate         70/min",
-		"Irregular or disturbed  50.0 % of the beats",
+		"All intervals            variance 50\u202f012 ms², RMSSD 600 ms",
+		"Without irregular beats  variance 10\u202f005 ms²",
+		"Mean heart rate          70/min",
+		"Irregular or disturbed   50.0 % of the beats",
 		"The variance of accepted intervals omits these beats. A poor signal can raise",
 		"every figure.",
 		"Possible AF, many ectopic beats or a poor signal: check with an ECG.",
 	})
-	must.Equal(t, figuresIn(in.Page()), []string{"RR variance 10 005 ms², 1 h", "Variance of all intervals 50 012 ms²", "RMSSD of all intervals 600 ms",
-		"Mean heart rate 70 /min", "Irregular or disturbed 50.0 % of the beats"})
+	must.Equal(t, figuresIn(in.Page()), []string{"Variance of all intervals 50 012 ms², 1 h", "Variance without irregular beats 10 005 ms²",
+		"RMSSD of all intervals 600 ms", "Mean heart rate 70 /min", "Irregular or disturbed 50.0 % of the beats"})
 	must.Contains(t, document(t, in.WriteHTML), "Recorded, % of time")
-	must.Contains(t, document(t, in.WriteHTML), "SDNN (root of RR variance)")
-	must.Equal(t, answerLines(withAllIntervals(t, stat.StdDev, 2100))[:2], []string{
-		"SDNN                    100 ms",
-		"All intervals           SD 224 ms, RMSSD 600 ms",
-	})
+	must.Contains(t, document(t, in.WriteHTML), "SDNN without irregular beats, ms")
+}
+
+func TestAllIntervalsLeadADeviationUnlessSDNNWasTyped(t *testing.T) {
+	const all, accepted = "All intervals            SD 224 ms, RMSSD 600 ms", "Without irregular beats  SDNN 100 ms"
+	in := withAllIntervals(t, stat.StdDev, 2100)
+	must.Equal(t, answerLines(in)[:2], []string{all, accepted})
+	must.Equal(t, figuresIn(in.Page())[:2], []string{"SD of all intervals 224 ms, 1 h", "SDNN without irregular beats 100 ms"})
+	in.Output.WantsSDNN = true
+	must.Equal(t, answerLines(in)[:2], []string{accepted, all})
+}
+
+func TestShowingAPageLeavesTheStoredOneAsItIs(t *testing.T) {
+	in := withAllIntervals(t, stat.Variance, 2100)
+	page, again := in.Page(), in.Page()
+	shown := page.ForDisplay()
+	must.Equal(t, page.Figures, again.Figures)
+	must.Equal(t, page.Table, again.Table)
+	must.Equal(t, shown.ForDisplay(), shown)
 }
 
 func TestAPureBigeminyHasAllIntervals(t *testing.T) {
 	in := withAllIntervals(t, stat.Variance, 0)
 	must.Equal(t, answerLines(in)[:2], []string{
-		"RR variance             –",
-		"All intervals           variance 90\u202f043 ms², RMSSD 600 ms",
+		"All intervals            variance 90\u202f043 ms², RMSSD 600 ms",
+		"Without irregular beats  variance –",
 	})
 	must.Equal(t, figuresIn(in.Page())[0], "Variance of all intervals 90 043 ms², 1 h")
 	must.Equal(t, in.Page().Finding.Look, true)
@@ -57,16 +71,17 @@ func TestAPureBigeminyHasAllIntervals(t *testing.T) {
 }
 
 func TestThePartsOfACohortAreNotThoseOfAllIntervals(t *testing.T) {
-	for statistic, parts := range map[stat.Statistic]string{stat.Variance: "Parts of RR variance ", stat.StdDev: "  its variance "} {
+	for statistic, want := range map[stat.Statistic]struct{ value, parts, figure string }{
+		stat.Variance: {"variance 381 ms²", "  of which ", "Pooled SD without irregular beats, ms"},
+		stat.StdDev:   {"pooled SD 20 ms", "  its variance ", "Pooled SD without irregular beats</dt>"},
+	} {
 		plain, in := inputOf(t, stat.Spec{Statistic: statistic, Signal: stat.RR}), inputOf(t, stat.Spec{Statistic: statistic, Signal: stat.RR, All: true})
 		lines := answerLines(in)
-		must.Equal(t, lines[0], answerLines(plain)[0])
-		rowOfAll, rowOfParts := 1, 2
-		if statistic == stat.StdDev {
-			rowOfAll, rowOfParts = 3, 1
-		}
-		must.Contains(t, lines[rowOfAll], "All intervals ")
-		must.Contains(t, lines[rowOfParts], parts)
+		must.HasPrefix(t, lines[0], "All intervals ")
+		must.Equal(t, lines[1], "Without irregular beats  "+want.value)
+		must.HasPrefix(t, lines[2], want.parts)
+		must.Contains(t, document(t, in.WriteHTML), want.figure, "within patients, without irregular beats", "between patients, without irregular beats")
+		must.Lacks(t, document(t, plain.WriteHTML), "patients, without irregular beats")
 
 		plain.Output.Verification.Proofs, in.Output.Verification.Proofs = "full", "full"
 		must.Equal(t, strings.Count(printedAs(t, cli.Table, in.Output), "\n"), strings.Count(printedAs(t, cli.Table, plain.Output), "\n")+2)
@@ -88,17 +103,18 @@ func TestOnlyAProvenResultSaysWhatIsDeclared(t *testing.T) {
 func TestExportsAddAllIntervalsAfterTheReleasedValues(t *testing.T) {
 	plain, in := inputOf(t, stat.Spec{Statistic: stat.StdDev, Signal: stat.RR}), inputOf(t, stat.Spec{Statistic: stat.StdDev, Signal: stat.RR, All: true})
 	all := in.Output.AllIntervals
-	must.Equal(t, printedAs(t, cli.CSV, in.Output), printedAs(t, cli.CSV, plain.Output)+
-		"all_intervals_stddev,"+string(all.StdDev)+" ms\nall_intervals_rmssd,"+string(all.RMSSD)+" ms\n")
-	must.Equal(t, document(t, in.WriteCSV), document(t, plain.WriteCSV)+
-		"SD of all intervals,21,ms,with irregular beats\nRMSSD of all intervals,33,ms,with irregular beats\n")
+	keep(t, "ward", bundleOf(t, in, ""))
+	must.Equal(t, printedAs(t, cli.CSV, in.Output), strings.Replace(printedAs(t, cli.CSV, plain.Output), "\nheart_rate,",
+		"\nall_intervals_stddev,"+string(all.StdDev)+" ms\nall_intervals_rmssd,"+string(all.RMSSD)+" ms\nheart_rate,", 1))
+	must.Equal(t, document(t, in.WriteCSV), strings.Replace(document(t, plain.WriteCSV), "\nMean heart rate,",
+		"\nSD of all intervals,21,ms,with irregular beats\nRMSSD of all intervals,33,ms,with irregular beats\nMean heart rate,", 1))
 
 	var before, after fhirBundle
 	must.OK(t, json.Unmarshal([]byte(bundleOf(t, plain, "")), &before))
 	must.OK(t, json.Unmarshal([]byte(bundleOf(t, in, "")), &after))
-	released := len(before.Entries) - 1 // the report comes last
+	released := len(before.Entries) - 3 // the rate, the share and the report come last
 	must.Equal(t, after.Entries[:released], before.Entries[:released])
-	must.Equal(t, len(after.Entries), released+3)
+	must.Equal(t, len(after.Entries), released+5)
 	for i, want := range []struct {
 		code  string
 		value stat.Decimal
@@ -117,7 +133,7 @@ func TestFiguresOfAllIntervalsMayLackOrDisagree(t *testing.T) {
 		"variance 0 ms², RMSSD 900 ms": {N: 2, S1: 1600, S2: 1_280_000, M: 1, D2: 810_000},
 	} {
 		in.Output.AllIntervals = sums.Figures()
-		must.Contains(t, answerLines(in)[1], want)
+		must.Contains(t, answerLines(in)[0], want)
 		must.ContainsIf(t, document(t, in.WriteHTML), "RMSSD of all intervals", sums.M > 0)
 		must.ContainsIf(t, bundleOf(t, in, ""), allRMSSDLabel, sums.M > 0)
 	}

@@ -16,8 +16,8 @@ var (
 	flagAdvice     = regexp.MustCompile(`; --stat course .* grants it| statnet query --.*| To save one, run the query with --receipt FILE\.`)
 )
 
-// ForDisplay returns a copy of a page, which any release may have stored, that states each caveat
-// once and advises no flag.
+// ForDisplay returns a copy of a page, which any release may have stored, that leads with all
+// intervals, states each caveat once and advises no flag.
 func (r Page) ForDisplay() Page {
 	r.Caution = flagAdvice.ReplaceAllString(r.Caution, "")
 	r.Origin = slices.Clone(r.Origin)
@@ -30,6 +30,7 @@ func (r Page) ForDisplay() Page {
 	for i, w := range r.Warnings {
 		r.Warnings[i].Text = flagAdvice.ReplaceAllString(w.Text, "")
 	}
+	r.leadWithAllIntervals()
 	r.joinSuppression()
 	r.joinRejectedNotes()
 	return r

@@ -37,7 +37,7 @@ func exactRows(o Output) cli.Rows {
 	for _, f := range momentFields(o) {
 		r.Add(f.title(), formatQuantity(f.exact, f.unit))
 	}
-	for _, f := range allFields(o) {
+	for _, f := range addedFields(o) {
 		r.Add(f.label, formatQuantity(f.exact, f.unit))
 	}
 	AddNotice(&r, cli.CSV, "partial", o.Partial.String())

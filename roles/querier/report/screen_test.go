@@ -1,6 +1,7 @@
 package report
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
@@ -69,13 +70,64 @@ func TestAHeartWithoutAnAcceptedBeatGetsAdvice(t *testing.T) {
 	must.Contains(t, text, "Mean heart rate 71/min Irregular or disturbed 100.0 % of the beats Possible AF")
 }
 
-func TestTheScreeningStaysOutOfTheExports(t *testing.T) {
+func TestTheScreeningStaysOutOfTheJSON(t *testing.T) {
 	in := hourOfOne(t, stat.Variance, 2100, 9000) // 185/min
 	must.Equal(t, in.Output.Finding, nil)
+	must.Lacks(t, printedAs(t, cli.JSON, in.Output), "heart_rate")
 	for _, text := range []string{printedAs(t, cli.JSON, in.Output), printedAs(t, cli.CSV, in.Output), document(t, in.WriteCSV), bundleOf(t, in, "")} {
-		must.ContainsIf(t, text, "eart rate", false)
 		must.Contains(t, text, "probably understate the variability")
 	}
+}
+
+// codedValues returns the values of a bundle's Observations by their first code.
+func codedValues(t *testing.T, text string) map[string]string {
+	t.Helper()
+	var bundle fhirBundle
+	must.OK(t, json.Unmarshal([]byte(text), &bundle))
+	values := map[string]string{}
+	for _, e := range bundle.Entries {
+		if r := e.Resource; r.Value != nil && r.Code.Coding != nil {
+			values[r.Code.Coding[0].Code] = string(r.Value.Value) + " " + r.Value.Code
+		}
+	}
+	return values
+}
+
+func TestExportsHaveTheRateAndTheIrregularBeats(t *testing.T) {
+	for _, statistic := range []stat.Statistic{stat.Variance, stat.StdDev} {
+		in := hourOfOne(t, statistic, 2800, 1400)
+		must.Contains(t, printedAs(t, cli.CSV, in.Output), "eligible patients,6\nheart_rate,70 1/min\nrejected_share,0.333333\nhandling,")
+		must.Contains(t, document(t, in.WriteCSV), "\nMean heart rate,70,/min,\nIrregular or disturbed,33.3,%,share of the beats\nhandling,")
+		bundle := bundleOf(t, in, "")
+		keep(t, string(statistic), bundle)
+		must.Equal(t, codedValues(t, bundle)["8867-4"], "70 /min")
+		must.Equal(t, codedValues(t, bundle)["rejected_share"], "0.333333 1")
+	}
+}
+
+func TestExportsOfTooFewPatientsHaveNeitherRateNorShare(t *testing.T) {
+	spec := stat.Spec{Statistic: stat.Variance, Signal: stat.RR}
+	for patients, want := range map[uint64]bool{2: false, 3: true} {
+		r, err := stat.ComputeCohort(spec, stat.Sums{Sel: spec.Selection(), Patients: patients, N: 2800, S1: 800 * 2800, S2: 650_000 * 2800, REJ: 1400, OBS: 3600}, 3)
+		must.OK(t, err)
+		in := emptyInput()
+		in.setResult(r)
+		must.ContainsIf(t, printedAs(t, cli.CSV, in.Output), "heart_rate", want)
+		must.ContainsIf(t, printedAs(t, cli.CSV, in.Output), "rejected_share", want)
+		for _, text := range []string{document(t, in.WriteCSV), bundleOf(t, in, "")} {
+			must.ContainsIf(t, text, "Mean heart rate", want)
+			must.ContainsIf(t, text, irregularName, want)
+		}
+	}
+}
+
+func TestOnlySDNNHasItsLOINCCode(t *testing.T) {
+	const sdnn = "80404-7"
+	must.Equal(t, codedValues(t, bundleOf(t, withAllIntervals(t, stat.StdDev, 2100), ""))[sdnn], "100.023818 ms")
+	cohort := bundleOf(t, inputOf(t, stat.Spec{Statistic: stat.StdDev, Signal: stat.RR}), "")
+	must.Equal(t, strings.Count(cohort, sdnn), 1) // not the pooled deviation
+	must.Equal(t, codedValues(t, cohort)[sdnn], "16.001818 ms")
+	must.Lacks(t, bundleOf(t, inputOf(t, stat.Spec{Statistic: stat.StdDev, Signal: stat.HR}), ""), sdnn)
 }
 
 // steadyHeart returns the result of an hour of p-1, whose accepted intervals all last ms.
@@ -117,6 +169,14 @@ func TestAVarianceHasTheCautionOfAMeanAboutGaps(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestAnExportedRateHasTheCautionAboutGaps(t *testing.T) {
+	for observed, want := range map[uint64]bool{3240: true, 3600: false} {
+		in := steadyHeart(t, stat.Variance, 1100, 2500, 50, observed)
+		must.ContainsIf(t, document(t, in.WriteCSV), GapsMayLowerRate, want)
+		must.ContainsIf(t, bundleOf(t, in, ""), GapsMayLowerRate, want)
 	}
 }
 
