@@ -45,7 +45,7 @@ func (e entry) firstFigure() (f report.Figure, x float64, ok bool) {
 	if !e.hasLeadingFigure() || e.Shown.Page.Finding != nil && e.Shown.Page.Finding.Unjudged {
 		return f, 0, false
 	}
-	f = e.Shown.Page.ForDisplay().Figures[0]
+	f = e.Shown.Page.WithAllIntervalsFirst().Figures[0]
 	x, err := strconv.ParseFloat(strings.ReplaceAll(f.Value, "\u202f", ""), 64)
 	return f, x, err == nil
 }

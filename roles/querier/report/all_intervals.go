@@ -19,7 +19,7 @@ const (
 	allRMSSDLabel    = "all_intervals_rmssd"
 )
 
-// Names by which [Page.leadWithAllIntervals] finds the figure in stored pages.
+// Names by which [Page.WithAllIntervalsFirst] finds the figure in stored pages.
 const allVarianceName, allStdDevName = "Variance of all intervals", "SD of all intervals"
 
 // acceptedOnly says what a variance or standard deviation leaves out, beside that of all intervals.
@@ -69,13 +69,13 @@ func allRows(o Output) [][]string {
 // shortSpreadNames shortens the name of a value in the terminal's row of [acceptedOnly].
 var shortSpreadNames = strings.NewReplacer(displayNames["variance"], "variance", displayNames["pooled_stddev"], "pooled SD")
 
-// leadWithAllIntervals moves the variance or standard deviation of all intervals to the front, and
-// names what the others leave out. Pages are stored in the order of statnet 0.11, so that its results
-// are shown and compared alike.
-func (r *Page) leadWithAllIntervals() {
+// WithAllIntervalsFirst returns a copy of a page that leads with the variance or standard deviation of
+// all intervals, and names what the others leave out. Pages are stored in the order of statnet 0.11,
+// so that its results are shown and compared alike.
+func (r Page) WithAllIntervalsFirst() Page {
 	at := slices.IndexFunc(r.Figures, func(f Figure) bool { return f.Name == allVarianceName || f.Name == allStdDevName })
 	if at < 1 {
-		return
+		return r
 	}
 	r.Figures, r.Table.Rows = slices.Concat(r.Figures[at:at+1], r.Figures[:at], r.Figures[at+1:]), slices.Clone(r.Table.Rows)
 	r.Figures[0].Unit, r.Figures[1].Unit = r.Figures[1].Unit, r.Figures[0].Unit // the first states the recorded time
@@ -85,6 +85,7 @@ func (r *Page) leadWithAllIntervals() {
 	for i, row := range r.Table.Rows {
 		r.Table.Rows[i].Name = acceptedNames.Replace(row.Name)
 	}
+	return r
 }
 
 // allFigures returns the page's figures of all intervals, without those that have no value.

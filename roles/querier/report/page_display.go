@@ -19,6 +19,7 @@ var (
 // ForDisplay returns a copy of a page, which any release may have stored, that leads with all
 // intervals, states each caveat once and advises no flag.
 func (r Page) ForDisplay() Page {
+	r = r.WithAllIntervalsFirst()
 	r.Caution = flagAdvice.ReplaceAllString(r.Caution, "")
 	r.Origin = slices.Clone(r.Origin)
 	for i, l := range r.Origin {
@@ -30,7 +31,6 @@ func (r Page) ForDisplay() Page {
 	for i, w := range r.Warnings {
 		r.Warnings[i].Text = flagAdvice.ReplaceAllString(w.Text, "")
 	}
-	r.leadWithAllIntervals()
 	r.joinSuppression()
 	r.joinRejectedNotes()
 	return r
