@@ -1,9 +1,12 @@
 package rhythm_test
 
 import (
+	"math"
 	"testing"
 
+	"statnet/ecg"
 	"statnet/ecg/event"
+	"statnet/ecg/rhythm"
 )
 
 func TestARunIsJudgedAsAWhole(t *testing.T) {
@@ -24,4 +27,18 @@ func TestARunIsJudgedAsAWhole(t *testing.T) {
 		"one that reaches 103/min": {resting().beat(ventricular, 650, 8).beat(ventricular, 584, 4).beat(ventricular, 650, 8).rest(),
 			[]found{{vt, 65.2, 67.5, .1, 103}}},
 	}, vt, event.Pause)
+}
+
+// The detector times the first and the last beat of this run at 103/min by their other waves, which gives 95/min.
+func TestAMovedWideBeatHidesNoRun(t *testing.T) {
+	a := rhythm.NewAnalyzer(250_000, nil)
+	h, moves := resting().beat(ventricular, 584, 4).rest(), map[int64]int16{onTime(60_584): -70, onTime(62_336): 70}
+	feed(h, a.Put, func(b ecg.Beat) {
+		b.MovedMS = moves[b.At]
+		b.At += 1000 * int64(b.MovedMS)
+		a.Beat(b)
+	}, onTime)
+	r := result{epochs: a.Take(math.MaxInt64)}
+	r.join(t, t0, onTime(len(h.signal)))
+	r.expect(t, found{event.VentricularTachycardia, 60.58, 62.34, .02, 103})
 }

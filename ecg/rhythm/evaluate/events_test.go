@@ -38,7 +38,7 @@ func TestLabelsScoreThemselvesPerfectly(t *testing.T) {
 		all = append(all, l.Count(f))
 	}
 	figures := EventFigures(all)
-	for name, want := range map[string]float64{"ventricular_beats_se": 4635, "ventricular_beats_ppv": 4635, "ventricular_beats_in_noise_se": 904,
+	for name, want := range map[string]float64{"ventricular_beats_se": 4637, "ventricular_beats_ppv": 4637, "ventricular_beats_in_noise_se": 904,
 		"ventricular_runs_se": 15, "ventricular_runs_ppv": 15, "sustained_named_ventricular": 39, "pauses_se": 34, "pauses_ppv": 34, "asystole_se": 8} {
 		if got := figures.Get(name); got.Count != want || got.Of != want {
 			t.Errorf("%v, want %g of %g", got, want, want)

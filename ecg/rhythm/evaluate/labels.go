@@ -223,9 +223,10 @@ func (l *Labels) forStreaks(visit func(s Span, beats int), of ...Class) {
 	}
 }
 
-// HasBeatClasses reports whether ventricular beats and runs are scored on the record. As in EC57, paced records are left out.
+// HasBeatClasses reports whether ventricular beats and runs are scored on the record. Unlike
+// EC57, that includes paced records.
 func (l *Labels) HasBeatClasses() bool {
-	return (l.Database == Arrhythmia || l.Database == NoiseStress) && !score.IsPaced(l.Name)
+	return l.Database == Arrhythmia || l.Database == NoiseStress
 }
 
 // Patient names the person or noise source behind the record, for cross-validation.

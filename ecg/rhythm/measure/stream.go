@@ -118,8 +118,10 @@ func (s *Stream) Put(at int64, microvolts int32) {
 // Break says that samples are missing before the next one.
 func (s *Stream) Break() { s.in.running = false }
 
-// Beat takes the next beat. It drops one that is not later than the last.
+// Beat takes the next beat. It drops one that is not later than the last. It times a wide beat by its
+// larger wave, because a move can take a short ventricular run under 100/min.
 func (s *Stream) Beat(b ecg.Beat) {
+	b.At -= int64(b.MovedMS) * 1000
 	if n := len(s.beats); n < maxBeats && b.At <= s.last+second && (n == 0 || b.At > s.beats[n-1].At) {
 		s.beats = append(s.beats, b)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"statnet/ecg/rhythm/evaluate"
 	"statnet/ecg/rhythm/measure"
+	"statnet/ecg/score"
 )
 
 // class is what a classifier should answer.
@@ -129,6 +130,8 @@ func (r *recording) beatClass(at float64, tachycardia evaluate.Spans) class {
 	case l.Database == evaluate.Malignant && within(tachycardia, at, -0.5) && !within(l.Noise, at, 0) && int(at)%4 == 0:
 		return yes
 	case !l.HasBeatClasses() || within(l.Flutter, at, 0):
+		return unknown
+	case score.IsPaced(l.Name): // by their shape, paced beats are ventricular
 		return unknown
 	}
 	switch b, ok := l.BeatAt(at); {
