@@ -30,15 +30,17 @@ func printEvents(w io.Writer, path string, o eventsOptions) error {
 	a := newAnalysis()
 	a.keepBeats = o.output == cli.JSON || o.output == cli.YAML
 	start := r.Start
+	var dropouts ecg.Dropouts
 	if r.ECG != nil {
 		_, err = o.detect(path, r, tuning, func(detectedBeat) error { return nil }, a)
 	} else {
-		start, err = o.analyseList(path, r, a)
+		start, dropouts, err = o.analyseList(path, r, a)
 	}
 	if err != nil {
 		return err
 	}
 	report := newEventsReport(r.Name, start, a)
+	report.dropouts = dropouts
 	if report.caveats = *o.caveats; o.output == cli.CSV {
 		return cli.Print(w, o.output, nil, report.csv())
 	}
@@ -47,21 +49,21 @@ func printEvents(w io.Writer, path string, o eventsOptions) error {
 
 // analyseList feeds a list of RR intervals to a, with times relative to the
 // first beat. It returns the time of that beat if the list is dated.
-func (o source) analyseList(path string, r *file.Recording, a *analysis) (start time.Time, err error) {
+func (o source) analyseList(path string, r *file.Recording, a *analysis) (start time.Time, d ecg.Dropouts, err error) {
 	var f hrvAccumulator
-	err = r.Beats(0, func(b ecg.Beat) error {
+	d, err = r.BeatsAndDropouts(0, func(b ecg.Beat) error {
 		err := f.putListed(b)
 		b.At -= f.firstBeatAt
 		a.addListed(b)
 		return err
 	})
 	if err != nil {
-		return start, o.explainList(path, err)
+		return start, d, o.explainList(path, err)
 	}
 	o.printInterpretation(path, r) // now its rows are counted
 	o.warn(path, f.timingWarning())
 	if r.Dated {
 		start = time.UnixMicro(f.firstBeatAt)
 	}
-	return start, nil
+	return start, d, nil
 }

@@ -82,6 +82,9 @@ func nothingFoundIn(quiet Courses, window time.Duration) []string {
 		ectopy = "ectopic beats"
 	}
 	found += except(ectopy, slices.ContainsFunc(quiet, func(c Course) bool { return c.Finding.ShortSVT != "" }))
+	if slices.ContainsFunc(quiet, func(c Course) bool { return c.Finding.mayHidePause }) {
+		found += ", but " + pauseMayBeHidden
+	}
 	worst := slices.MaxFunc(quiet.Summaries(), func(a, b stat.PatientCourse) int { return cmp.Compare(a.UnreadSeconds, b.UnreadSeconds) })
 	switch {
 	case worst.UnreadSeconds == 0 && len(worst.Cut) > 0:
