@@ -115,6 +115,23 @@ func TestFalseDetectionsInAListAreNoAF(t *testing.T) {
 	list(t, h, 0).expect(t)
 }
 
+// TestWhatAListCannotTellFromAF documents two losses: an ECG shows that these hearts are in AF.
+func TestWhatAListCannotTellFromAF(t *testing.T) {
+	for name, interval := range map[string]func(*rand.Rand) int{
+		"slow and nearly regular": func(r *rand.Rand) int { return 850 + r.IntN(300) },
+		"as scattered as noise":   func(r *rand.Rand) int { return 280 + r.IntN(150) + r.IntN(2)*r.IntN(550) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			h, random := new(heart), rand.New(rand.NewPCG(1, 1))
+			for h.now < 120_000 {
+				h.beat(withoutP, interval(random), 1)
+			}
+			list(t, h, 0).expect(t)
+			must.Equal(t, len(patch{}.record(t, h).only(af).events), 1)
+		})
+	}
+}
+
 func TestASteadyRhythmIsNoAFAtAnyRate(t *testing.T) {
 	for rate := 30; rate <= 220; rate += 10 {
 		h, random := new(heart), rand.New(rand.NewPCG(1, 1))
