@@ -49,6 +49,9 @@ func TestPacedBeatsAreNotVentricular(t *testing.T) {
 		"it is 23 % longer, a pause":            {ectopic(wide(800, 850, 30), 800, 984, 1), 1},
 		"bigeminy":                              {ectopic(sinus(900), 600, 1200, 40), 40},
 		"bigeminy late in diastole":             {ectopic(sinus(900), 840, 960, 40), 40},
+		"interpolated bigeminy":                 {ectopic(sinus(700), 700, 700, 40), 40},
+		"a quarter follow a wide beat":          {ectopic(wide(700, 700, 11), 700, 700, 29), 0},
+		"fewer do":                              {ectopic(wide(700, 700, 10), 700, 700, 30), 40},
 		"pacing with lost frames":               {gaps.beat(normal, 850, 10), 0},
 	} {
 		t.Run(name, func(t *testing.T) { must.Equal(t, patch{}.record(t, tt.heart).ventricular, tt.want) })

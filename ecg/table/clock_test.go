@@ -49,6 +49,10 @@ func TestTheTimesOfMeasurementsAreNoHeartbeats(t *testing.T) {
 	}{
 		{"HR [bpm]", "8%d", 1, rates, ""},
 		{"heartRate", "8%d", 2, rates, ""},
+		{"rate", "8%d", 1, rates, ""},
+		{"Heart Beat", "8%d", 1, rates, ""},
+		{"heart_beat_rate", "8%d", 1, rates, ""},
+		{"hr", "20", 1, rates, ""},
 		{"Herzfrequenz", "8%d", 5, rates, ""},
 		{"Fréquence cardiaque", "70", 1, rates, ""},
 		{"value", "8%d", 1, "look like heart rates", ""},
@@ -80,6 +84,7 @@ func TestDeclaredTimesOfHeartbeatsAreRead(t *testing.T) {
 		doubts        int
 	}{
 		{"time,flags", "16", Options{}, 0},
+		{"time,heartbeat", "19", Options{}, 0},
 		{"time,subject", "88", Options{}, 0},
 		{"r_peak,hr", "75", Options{}, 0},
 		{"time,hr", "75", Options{Content: Beats}, 0},
@@ -92,6 +97,16 @@ func TestDeclaredTimesOfHeartbeatsAreRead(t *testing.T) {
 		must.OK(t, err)
 		must.Contains(t, table.Facts().Says, "times of heartbeats")
 		must.Equal(t, len(table.Facts().Doubts), tt.doubts)
+	}
+}
+
+func TestPulseIntervalsAreNoHeartRates(t *testing.T) {
+	for _, heading := range []string{"pulse interval", "hr_interval", "Pulse period"} {
+		text := logOf("time,"+heading, morning, 300, func(_ int, at time.Time, rr int) string {
+			return fmt.Sprintf("%.3f,%d", at.Sub(morning).Seconds(), rr)
+		})
+		_, err := openFirst(text, Options{})
+		must.OK(t, err)
 	}
 }
 

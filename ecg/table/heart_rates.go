@@ -10,7 +10,7 @@ import (
 )
 
 // heartRateWords matches the words of a heading of heart rates.
-var heartRateWords = regexp.MustCompile(`\b(hr|hf|fc|[blp]pm|heart ?rates?|pulse?|pulserate|pulso|pouls|herzfrequenz|cardiaque|card[ií]aca)\d*\b`)
+var heartRateWords = regexp.MustCompile(`^(rate|heart|heart ?beats?( rate)?)$|\b(hr|hf|fc|[blp]pm|heart ?rates?|pulse?|pulserate|pulso|pouls|herzfrequenz|cardiaque|card[ií]aca)\d*\b`)
 
 // findMeasurement returns a column that is headed as heart rates or else as another signal, or nil.
 // Its cells may be text, such as "88 bpm".
@@ -25,7 +25,7 @@ func (s *section) findMeasurement() (found *column, isRate bool) {
 		if i := slices.IndexFunc(s.columns, func(c *column) bool { return c.places[0] == p }); i >= 0 {
 			c = s.columns[i]
 		}
-		if c.role != unknown && c.role != isOther {
+		if c.role != unknown && c.role != isOther || namesRate && (hasWord(heading, "interval intervals period") || quantile(sorted(c.sample), 0.5) < 20) {
 			continue
 		}
 		if high := quantile(sorted(c.sample), 0.9); namesRate && !(high > 300) { // "pulse" may head a wave

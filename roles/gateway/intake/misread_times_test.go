@@ -64,10 +64,10 @@ func TestAMisreadListStaysImported(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			state, ward, study := []byte(misreadStates[name]), replay(src), &openStudy{}
 			must.Equal(t, len(batchesOf(t, ward, state)), 0)
-			must.Equal(t, ward.warning.Load(), nil)
+			must.Equal(t, ward.warning.Load() != nil, name == "heart rates")
 
 			warning, resumed := study.run(t, src, state)
-			must.Equal(t, warning, "")
+			must.Equal(t, warning != "", name == "heart rates")
 			must.Equal(t, len(resumed)+len(study.recording), 0)
 
 			src.Start = time.Time{} // stands for the start that the earlier release chose
@@ -108,11 +108,17 @@ func TestAStudyRecognisesARefusedListWithoutItsStart(t *testing.T) {
 	src.Start = time.Time{}
 	source := studySource{&fileSource{cfg: src, log: slog.New(slog.DiscardHandler)}, study, patient, nil}
 	must.Equal(t, len(batchesOf(t, source, []byte(misreadStates["heart rates"]))), 0)
-	must.Equal(t, *source.warning.Load(), "")
+	must.Contains(t, *source.warning.Load(), "this one refuses")
 }
 
-func TestAStartInWholeMinutesSurvivesAnotherLength(t *testing.T) {
+func TestAStartSurvivesAnotherLength(t *testing.T) {
 	const length = 600 * microsPerSecond
-	starts := possibleStarts(listStart.UnixMicro()+length+2*microsPerSecond, 0, length)
-	must.Equal(t, slices.ContainsFunc(starts, listStart.Equal), true)
+	for _, tt := range []struct {
+		second, lasted time.Duration // of the start, and as the list was read then
+		isOlder        bool
+	}{{0, 602 * time.Second, false}, {7 * time.Second, 629 * time.Second, true}, {7 * time.Second, 58 * time.Second, true}} {
+		start := listStart.Add(tt.second)
+		f := finishedImport{Until: start.Add(tt.lasted).UnixMicro() + 1, isOlder: tt.isOlder}
+		must.Equal(t, slices.ContainsFunc(f.possibleStarts(0, length), start.Equal), true)
+	}
 }

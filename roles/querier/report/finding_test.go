@@ -24,7 +24,7 @@ func TestFinding(t *testing.T) {
 		look    bool
 		unknown bool
 	}{
-		"well": {func(*rhythmSummary) {}, "The sums of 24 h show no slow, fast or irregular rhythm and no pause over 3 s. They cannot rule out a dangerous rhythm or short episodes of AF.",
+		"well": {func(*rhythmSummary) {}, "The sums of 24 h show no slow, fast or irregular rhythm and, in the time read, no pause over 3 s. They cannot rule out a dangerous rhythm or short episodes of AF.",
 			[]string{"asystole, long pauses, short episodes of AF", "not a medical device"}, false, false},
 		"pauses come first": {func(r *rhythmSummary) { r.pauses, r.rate, r.irregular, r.rejected = 30, 40, 100, 0.37 }, "30 pauses over 3 s, or missed beats; bradycardia, mean 40/min; irregular rhythm, possible AF or many ectopic beats. Check with an ECG.",
 			[]string{"37 % of the beats", "(100 of 288 "}, true, false},
@@ -37,12 +37,12 @@ func TestFinding(t *testing.T) {
 		"fast for a part of it":      {func(r *rhythmSummary) { r.fast, r.slow = 0.104, 0.03 }, "Under 50/min in at least 3 % of time, over 100/min in at least 10 % of time. Check with an ECG.", nil, true, false},
 		"slow all the time":          {func(r *rhythmSummary) { r.rate, r.slow = 22, 0.97 }, "Bradycardia, mean 22/min. Check with an ECG.", nil, true, false},
 		"slow, and fast at times":    {func(r *rhythmSummary) { r.rate, r.slow, r.fast = 45, 0.8, 0.2 }, "Bradycardia, mean 45/min; under 50/min in at least 80 % of time, over 100", nil, true, false},
-		"slow at night":              {func(r *rhythmSummary) { r.slow = 0.05 }, "The sums of 24 h show no irregular rhythm and no pause over 3 s. They cannot rule out a dangerous rhythm or short episodes of AF.", []string{"Under 50/min in at least 5 % of time."}, false, false},
+		"slow at night":              {func(r *rhythmSummary) { r.slow = 0.05 }, "The sums of 24 h show no irregular rhythm and, in the time read, no pause over 3 s. They cannot rule out a dangerous rhythm or short episodes of AF.", []string{"Under 50/min in at least 5 % of time."}, false, false},
 		"irregular":                  {func(r *rhythmSummary) { r.irregular, r.rejected = 3, 0.5 }, "Irregular rhythm, possible AF or many ectopic beats. Check with an ECG.", []string{"1.0 % of analysable time (3 of 288 "}, true, false},
-		"hardly irregular":           {func(r *rhythmSummary) { r.irregular = 2 }, "The sums of 24 h show hardly any irregular rhythm and no pause over 3 s. They cannot rule out a dangerous rhythm or short episodes of AF.", []string{"0.7 %"}, false, false},
+		"hardly irregular":           {func(r *rhythmSummary) { r.irregular = 2 }, "The sums of 24 h show hardly any irregular rhythm and, in the time read, no pause over 3 s. They cannot rule out a dangerous rhythm or short episodes of AF.", []string{"0.7 %"}, false, false},
 		"many beats rejected":        {func(r *rhythmSummary) { r.rejected = 0.23 }, "The rhythm cannot be judged: 23 % of the beats do not fit a regular rhythm.", nil, true, true},
 		"little recorded":            {func(r *rhythmSummary) { r.recorded, r.analysable = 29*time.Minute, 5 }, "The rhythm cannot be judged: recorded 29 min of 24 h.", nil, false, true},
-		"half recorded":              {func(r *rhythmSummary) { r.recorded, r.analysable = 12*time.Hour, 144 }, "The sums of 12 h show no slow, fast or irregular rhythm and no pause over 3 s. They cannot rule out a dangerous rhythm or short episodes of AF.", nil, false, false},
+		"half recorded":              {func(r *rhythmSummary) { r.recorded, r.analysable = 12*time.Hour, 144 }, "The sums of 12 h show no slow, fast or irregular rhythm and, in the time read, no pause over 3 s. They cannot rule out a dangerous rhythm or short episodes of AF.", nil, false, false},
 		"little recorded, a pause":   {func(r *rhythmSummary) { r.recorded, r.analysable, r.pauses = 29*time.Minute, 5, 2 }, "2 pauses over 3 s, or missed beats. Check with an ECG.", []string{"Recorded 29 min of 24 h."}, true, false},
 		"counted for an hour only":   {func(r *rhythmSummary) { r.analysable = 12 }, "The rhythm cannot be judged: analysable in 1 h of 24 h.", nil, false, true},
 		"several patients": {func(r *rhythmSummary) { r.patients, r.analysable = 9, 9*288 }, "The sums of 24 h show no slow,",
