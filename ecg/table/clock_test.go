@@ -56,6 +56,7 @@ func TestTheTimesOfMeasurementsAreNoHeartbeats(t *testing.T) {
 		{"Herzfrequenz", "8%d", 5, rates, ""},
 		{"Fréquence cardiaque", "70", 1, rates, ""},
 		{"value", "8%d", 1, "look like heart rates", ""},
+		{"value", "8%d bpm", 1, rateForEachBeat, "beats"},
 		{"Pulse", "8%d bpm", 1, rateForEachBeat, "beats"},
 		{"hr", "53", 1, rates, ""},
 		{"hr", "55", 1, rateForEachBeat, "beats"},

@@ -17,7 +17,7 @@ var heartRateWords = regexp.MustCompile(`^(rate|heart|heart ?beats?( rate)?)$|\b
 func (s *section) findMeasurement() (found *column, isRate bool) {
 	for p := range s.width {
 		heading := words(camelCase.ReplaceAll(bytes.Join(headingsOf(s.headings, p), []byte(" ")), []byte("$1 $2")))
-		namesRate := heartRateWords.MatchString(strings.Join(heading, " "))
+		namesRate := heartRateWords.MatchString(strings.Join(heading, " ")) || len(s.rows) > 0 && p < len(s.rows[0]) && hasWord(words(s.rows[0][p]), "bpm")
 		if !namesRate && !slices.ContainsFunc(headingsOf(s.headings, p), func(cell []byte) bool { return namesOtherSignal(words(cell)) }) {
 			continue
 		}
