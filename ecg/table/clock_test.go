@@ -52,6 +52,9 @@ func TestTheTimesOfMeasurementsAreNoHeartbeats(t *testing.T) {
 		{"rate", "8%d", 1, rates, ""},
 		{"Heart Beat", "8%d", 1, rates, ""},
 		{"heart_beat_rate", "8%d", 1, rates, ""},
+		{"Heart rate (1 s interval)", "8%d", 1, rates, ""},
+		{"hr", "0", 1, rateForEachBeat, "beats"},
+		{"value", "8%dbpm", 1, rateForEachBeat, "beats"},
 		{"hr", "20", 1, rates, ""},
 		{"Herzfrequenz", "8%d", 5, rates, ""},
 		{"Fréquence cardiaque", "70", 1, rates, ""},
@@ -85,7 +88,9 @@ func TestDeclaredTimesOfHeartbeatsAreRead(t *testing.T) {
 		doubts        int
 	}{
 		{"time,flags", "16", Options{}, 0},
-		{"time,heartbeat", "19", Options{}, 0},
+		{"time,hr", "19", Options{}, 0},
+		{"time,heartbeat", "N", Options{}, 0},
+		{"time,rate", "250", Options{}, 0},
 		{"time,subject", "88", Options{}, 0},
 		{"r_peak,hr", "75", Options{}, 0},
 		{"time,hr", "75", Options{Content: Beats}, 0},
@@ -102,7 +107,7 @@ func TestDeclaredTimesOfHeartbeatsAreRead(t *testing.T) {
 }
 
 func TestPulseIntervalsAreNoHeartRates(t *testing.T) {
-	for _, heading := range []string{"pulse interval", "hr_interval", "Pulse period"} {
+	for _, heading := range []string{"pulse interval", "hr_interval", "Pulse period", "heart beat"} {
 		text := logOf("time,"+heading, morning, 300, func(_ int, at time.Time, rr int) string {
 			return fmt.Sprintf("%.3f,%d", at.Sub(morning).Seconds(), rr)
 		})

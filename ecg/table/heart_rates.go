@@ -10,28 +10,32 @@ import (
 )
 
 // heartRateWords matches the words of a heading of heart rates.
-var heartRateWords = regexp.MustCompile(`^(rate|heart|heart ?beats?( rate)?)$|\b(hr|hf|fc|[blp]pm|heart ?rates?|pulse?|pulserate|pulso|pouls|herzfrequenz|cardiaque|card[ií]aca)\d*\b`)
+var heartRateWords = regexp.MustCompile(`\b(hr|hf|fc|[blp]pm|heart ?rates?|pulse?|pulserate|pulso|pouls|herzfrequenz|cardiaque|card[ií]aca)\d*\b`)
+
+// vagueRateWords matches a heading that may also be that of labels, a counter, intervals or a sampling rate.
+var vagueRateWords = regexp.MustCompile(`^(rate|heart|heart ?beats?( rate)?)$`)
 
 // findMeasurement returns a column that is headed as heart rates or else as another signal, or nil.
 // Its cells may be text, such as "88 bpm".
 func (s *section) findMeasurement() (found *column, isRate bool) {
 	for p := range s.width {
-		heading := words(camelCase.ReplaceAll(bytes.Join(headingsOf(s.headings, p), []byte(" ")), []byte("$1 $2")))
-		namesRate := heartRateWords.MatchString(strings.Join(heading, " ")) || len(s.rows) > 0 && p < len(s.rows[0]) && hasWord(words(s.rows[0][p]), "bpm")
-		if !namesRate && !slices.ContainsFunc(headingsOf(s.headings, p), func(cell []byte) bool { return namesOtherSignal(words(cell)) }) {
-			continue
-		}
 		c := &column{places: []int{p}}
 		if i := slices.IndexFunc(s.columns, func(c *column) bool { return c.places[0] == p }); i >= 0 {
 			c = s.columns[i]
 		}
-		if c.role != unknown && c.role != isOther || namesRate && (hasWord(heading, "interval intervals period") || quantile(sorted(c.sample), 0.5) < 20) {
-			continue
-		}
-		if high := quantile(sorted(c.sample), 0.9); namesRate && !(high > 300) { // "pulse" may head a wave
+		heading := words(camelCase.ReplaceAll(bytes.Join(headingsOf(s.headings, p), []byte(" ")), []byte("$1 $2")))
+		text, v := strings.Join(heading, " "), sorted(c.sample)
+		median, isHigh := quantile(v, 0.5), quantile(v, 0.9) > 300 // "pulse" may head a wave
+		namesRate := heartRateWords.MatchString(text) || vagueRateWords.MatchString(text) && !isHigh && c.distinct() > 1 && !c.rises() ||
+			slices.ContainsFunc(s.rows, func(row [][]byte) bool { return p < len(row) && bytes.HasSuffix(row[p], []byte("bpm")) })
+		switch {
+		case c.role != unknown && c.role != isOther:
+		case namesRate && (median > 0 && median < 20 || isHigh && hasWord(heading, "interval intervals period")): // intervals
+		case namesRate && !isHigh:
 			return c, true
+		case namesRate || slices.ContainsFunc(headingsOf(s.headings, p), func(cell []byte) bool { return namesOtherSignal(words(cell)) }):
+			found = c
 		}
-		found = c
 	}
 	return found, false
 }
