@@ -107,7 +107,7 @@ func TestDeclaredTimesOfHeartbeatsAreRead(t *testing.T) {
 }
 
 func TestPulseIntervalsAreNoHeartRates(t *testing.T) {
-	for _, heading := range []string{"pulse interval", "hr_interval", "Pulse period", "heart beat"} {
+	for _, heading := range []string{"pulse interval", "hr_interval", "Pulse period", "pulse to pulse (ms)", "heart beat"} {
 		text := logOf("time,"+heading, morning, 300, func(_ int, at time.Time, rr int) string {
 			return fmt.Sprintf("%.3f,%d", at.Sub(morning).Seconds(), rr)
 		})

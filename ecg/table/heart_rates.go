@@ -30,7 +30,7 @@ func (s *section) findMeasurement() (found *column, isRate bool) {
 			slices.ContainsFunc(s.rows, func(row [][]byte) bool { return p < len(row) && bytes.HasSuffix(row[p], []byte("bpm")) })
 		switch {
 		case c.role != unknown && c.role != isOther:
-		case namesRate && (median > 0 && median < 20 || isHigh && hasWord(heading, "interval intervals period")): // intervals
+		case namesRate && (median > 0 && median < 20 || isHigh && hasWord(heading, "interval intervals period ms")): // intervals
 		case namesRate && !isHigh:
 			return c, true
 		case namesRate || slices.ContainsFunc(headingsOf(s.headings, p), func(cell []byte) bool { return namesOtherSignal(words(cell)) }):
