@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -114,6 +115,14 @@ func readAgain(t *testing.T, dir string, v *consensus.Node, want answer) (patien
 			delete(fields, "fhir")
 			delete(fields["page"].(map[string]any), "Finding")
 		}
+		if want.PerPatient != nil {
+			checkAddedIntervals(t, got, shown)
+			fields := stored.(map[string]any)
+			delete(fields, "csv")
+			delete(fields["page"].(map[string]any), "Figures")
+			delete(fields["page"].(map[string]any), "Remarks")
+			delete(fields["page"].(map[string]any), "Charts") // it had none
+		}
 		if got.Bundle != nil { // the file has the trends in packed form
 			stored.(map[string]any)["courses"] = decoded(t, want.Value)
 		}
@@ -145,6 +154,22 @@ func readAgain(t *testing.T, dir string, v *consensus.Node, want answer) (patien
 	}
 	sameShare(t, dir, q.HE, a)
 	return kept.Patients
+}
+
+// checkAddedIntervals requires that a result of the statistic patients has gained its intervals, and keeps what it had.
+func checkAddedIntervals(t *testing.T, got outcome.Stored, shown []byte) {
+	var stored outcome.Stored
+	must.OK(t, json.Unmarshal(shown, &stored))
+	rows := strings.Split(string(got.Sheet), "\n")
+	for i, row := range strings.Split(strings.TrimSpace(string(stored.Sheet)), "\n") {
+		must.HasPrefix(t, rows[i], row+",")
+	}
+	for i, was := range stored.Page.Figures {
+		now := got.Page.Figures[i]
+		must.Equal(t, now.Value+now.Unit, was.Value+was.Unit)
+		must.Contains(t, now.Detail, "95 % CI")
+	}
+	must.Equal(t, got.Page.Remarks[:len(stored.Page.Remarks)], stored.Page.Remarks)
 }
 
 // sameShare looks for the first server's share in its vault, which never makes a second one.
