@@ -42,7 +42,8 @@ func (p patch) entry(s *strap, keys string) string {
 // The node file stays as init writes it, except for the patches and a short flush interval.
 func installGateway(t *testing.T, entries ...string) {
 	t.Helper()
-	shell(t, fmt.Sprintf("statnet init /tmp/ward --gateways 1 --servers 1 --verifiers 1 --patients %d", max(len(entries), 1)))
+	const withoutProofs = "$(statnet init --help | grep -q -e --proofs && echo --proofs=false)" // 0.11 lacks the flag
+	shell(t, fmt.Sprintf("statnet init /tmp/ward --gateways 1 --servers 1 --verifiers 1 --patients %d %s", max(len(entries), 1), withoutProofs))
 	replaceInFile(t, "/tmp/ward/gw-1/node.yaml", `(?m)^flush_interval:.*`, "flush_interval: "+flushInterval.String())
 	if len(entries) > 0 {
 		replaceInFile(t, "/tmp/ward/gw-1/node.yaml", `(?m)^patches: \[\].*\n`, "patches:\n"+strings.Join(entries, ""))
