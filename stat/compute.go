@@ -145,7 +145,8 @@ func (c computation) fill(r *Result) {
 	case Burden:
 		r.Value.Object = c.burden()
 	case Profile:
-		r.Value.Object, r.Also = c.profile(), c.whole()
+		r.Value.Object, r.OpenCells = c.profile(), c.whole()
+		r.Also = r.OpenCells.figures(s.Sel&SelCellRhythm != 0)
 	case Series:
 		r.Value.Object, r.Parts = c.point(), c.parts()
 	}

@@ -163,18 +163,86 @@ func (c computation) profile() []ProfileCell {
 	return out
 }
 
-// whole returns the figures of all open cells together.
-func (c computation) whole() []Labelled {
-	accepted := Sums{N: c.s.N, S1: c.s.S1}
+// whole returns the sums of all open cells together.
+func (c computation) whole() (all CellSums) {
+	for _, cell := range c.s.Cells {
+		all.add(cell)
+	}
+	all.N, all.S1 = c.s.N, c.s.S1
+	return all
+}
+
+func (c *CellSums) add(more CellSums) {
+	*c = CellSums{c.N + more.N, c.S1 + more.S1, c.Analysable + more.Analysable, c.Irregular + more.Irregular}
+}
+
+// figures returns the rate of the accepted beats and, if the cells have it, the share of irregular epochs.
+func (c *CellSums) figures(withRhythm bool) []Labelled {
+	accepted := Sums{N: c.N, S1: c.S1}
 	out := []Labelled{{"heart_rate", Quantity{decimal(accepted.heartRate()), "1/min"}}}
-	if c.s.Sel&SelCellRhythm != 0 {
-		var all CellSums
-		for _, cell := range c.s.Cells {
-			all.Analysable, all.Irregular = all.Analysable+cell.Analysable, all.Irregular+cell.Irregular
-		}
-		out = append(out, Labelled{"irregular_burden", Quantity{decimal(fraction(all.Irregular, all.Analysable)), unitRatio}})
+	if withRhythm {
+		out = append(out, Labelled{"irregular_burden", Quantity{decimal(fraction(c.Irregular, c.Analysable)), unitRatio}})
 	}
 	return out
+}
+
+// Days cuts whole hours into the windows of one profile each. Only the first may be shorter than a day.
+func Days(from, to int64) (days []Window) {
+	const day = NumCells * 3600
+	for ; to > from; to -= day {
+		days = append(days, Window{max(from, to-day), to})
+	}
+	slices.Reverse(days)
+	return days
+}
+
+// JoinDays is [Join] for the dated profiles of [Days]. The cells of a day without a result are closed.
+func JoinDays(days []Window, answers []*Result) (Result, error) {
+	if len(days) == 0 || len(days) != len(answers) {
+		return Result{}, fmt.Errorf("join %d answers of %d days: %w", len(answers), len(days), ErrProfile)
+	}
+	r := Result{Statistic: Profile, Signal: RR, Unit: unitMixed}
+	var cells []ProfileCell
+	var missing, suppressed int
+	withRhythm := false
+	for i, a := range answers {
+		own := closedCells(days[i])
+		if a == nil {
+			cells, missing = append(cells, own...), missing+1
+			continue
+		}
+		if shown, ok := a.Value.Object.([]ProfileCell); ok {
+			own = shown
+		}
+		for _, c := range own {
+			if c.Beats == nil {
+				suppressed++
+			}
+		}
+		cells, withRhythm = append(cells, own...), withRhythm || len(a.Also) > 1
+		r.addCounts(a)
+		r.OpenCells.add(a.OpenCells)
+	}
+	r.Value.Object, r.Also = cells, r.OpenCells.figures(withRhythm)
+	if missing > 0 {
+		r.Notes = append(r.Notes, fmt.Sprintf("%d of %d days were not answered", missing, len(days)))
+	}
+	if suppressed == 0 {
+		r.Also[0].Value = r.rateOfAllBeats()
+		return r, nil
+	}
+	r.ObservedSeconds, r.RejectedBeats = Cell{Closed: true}, Cell{Closed: true}
+	r.Notes = append(r.Notes, fmt.Sprintf("%d of %d cells of 1 h have too few patients and were suppressed", suppressed, len(cells)))
+	return r, nil
+}
+
+// closedCells returns a closed cell for each hour of a day.
+func closedCells(day Window) []ProfileCell {
+	cells := computation{s: new(Sums)}.profile()[:(day.To-day.From)/3600]
+	for i := range cells {
+		cells[i].From, cells[i].To = day.From+int64(i)*3600, day.From+int64(i+1)*3600
+	}
+	return cells
 }
 
 // Date gives the cells of a profile their times and the number of their patients, which
@@ -191,8 +259,7 @@ func (r *Result) Date(from, to int64, patients []uint64, k uint64) error {
 	}
 	cells = cells[:len(windows)]
 	if !slices.ContainsFunc(cells, func(c ProfileCell) bool { return c.Beats == nil }) {
-		s := Sums{N: r.Beats.Count, REJ: r.RejectedBeats.Count, OBS: r.ObservedSeconds.Count}
-		r.Also[0].Value = decimal(s.heartRate())
+		r.Also[0].Value = r.rateOfAllBeats()
 	}
 	for i, w := range windows {
 		cells[i].From, cells[i].To = w.From, w.To

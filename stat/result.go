@@ -100,6 +100,9 @@ type Result struct {
 	// ObservedSeconds and RejectedBeats belong to the coverage of the output.
 	ObservedSeconds Cell `json:"-"`
 	RejectedBeats   Cell `json:"-"`
+
+	// OpenCells is the total of the open cells of a profile, from which [JoinDays] computes several days.
+	OpenCells CellSums `json:"-"`
 }
 
 // Value is a number, or one of HistogramValue, Members, SeriesPoint, []SeriesPoint.

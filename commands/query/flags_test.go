@@ -50,6 +50,7 @@ func TestFlagErrors(t *testing.T) {
 		{"bins of a mean", func(f *flags) { f.bins = 16 }},
 		{"one bin", func(f *flags) { f.stat, f.bins = "histogram", 1 }},
 		{"receipt of a series", func(f *flags) { f.stat, f.receipt = "series", "r.tar" }},
+		{"receipt of a week's profile", func(f *flags) { f.stat, f.window, f.receipt = "profile", "7d", "r.tar" }},
 		{"unknown purpose", func(f *flags) { f.purpose = "curiosity" }},
 		{"course of a cohort", func(f *flags) { f.stat, f.cohort = "course", cohortFlag{"ward-a"} }},
 		{"course for research", func(f *flags) { f.stat, f.purpose = "course", "research" }},

@@ -252,7 +252,7 @@ func TestASeriesJoinsWhatItsHoursLack(t *testing.T) {
 	must.OK(t, err)
 	spec := stat.Spec{Statistic: stat.Series, Signal: stat.RR}
 	var q *Querier
-	a, err := runHours(Request{Spec: spec}, Window{from, from + 4*3600}, hours, func(hour Request) (a *Result, _ error) {
+	a, err := joinParts(Request{Spec: spec}, hours, func(hour Request) (a *Result, _ error) {
 		if err := map[int]error{9: failure.ErrNoResult, 10: failure.ErrNoData}[hour.From.Hour()]; err != nil {
 			return nil, err
 		}
@@ -264,7 +264,7 @@ func TestASeriesJoinsWhatItsHoursLack(t *testing.T) {
 		q, a = assessed(t, l, query)
 		a.Result = queriertest.Result(t, spec)
 		return a, nil
-	}, func(rec *record.Query, hour stat.Window, err error) coverage { return q.coverageOfHour(rec, hour, err) })
+	}, func(rec *record.Query, hour stat.Window, err error) coverage { return q.coverageOfPart(rec, hour, err) })
 	must.OK(t, err)
 	got := q.output(a).Partial
 	must.Equal(t, listMissing(got), []string{"p-0001 gw-1 07:00-09:00 data_lost", "p-0001 gw-1 09:00-10:00 query_failed", "p-0003 gw-2 09:00-10:00 query_failed"})

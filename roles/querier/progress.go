@@ -26,7 +26,17 @@ type Progress struct {
 	QueryID record.Hash
 	Asked   int // gateways
 	Added   int // gateways in the aggregate; 0 until there is a TALLY
+	Part    Part
 }
+
+// Part says which query of a divided request is running; see [Request.Parts]. It is zero for any other.
+type Part struct {
+	Name       string // see [PartName]
+	Number, Of int
+}
+
+// String returns a text such as "day 3 of 7".
+func (p Part) String() string { return fmt.Sprintf("%s %d of %d", p.Name, p.Number, p.Of) }
 
 // String returns the stage as the terminal's progress line shows it.
 func (p Progress) String() string {
@@ -67,6 +77,7 @@ func progressOf(q *fsm.Query) Progress {
 
 func (q *Querier) notifyProgress(p Progress) {
 	if q.Progress != nil {
+		p.Part = q.part
 		q.Progress(p)
 	}
 }

@@ -59,12 +59,12 @@ func (q *Querier) describeSuppression(rec *record.Query, a plannedEpochs, indivi
 	return l
 }
 
-// joinSuppression describes the suppression in all hours of a series, with the text of the hour
+// joinSuppression describes the suppression in all parts of a request, with the text of the part
 // that lacks the most. It returns nil if nothing was suppressed.
-func joinSuppression(hours []*Result) *report.LeftOut {
+func joinSuppression(parts []*Result) *report.LeftOut {
 	var all plannedEpochs
 	var most *report.LeftOut
-	for _, a := range hours {
+	for _, a := range parts {
 		all.Recorded, all.Left = all.Recorded+a.covered.Recorded, all.Left+a.covered.Left
 		if a.LeftOut != nil && (most == nil || a.LeftOut.Percent < most.Percent) {
 			most = a.LeftOut

@@ -157,8 +157,9 @@ func profileOf(o Output) *Profile {
 		}
 	}
 	p := &Profile{Table: Table{Head: []string{"From"}}}
+	clock := ClockUntil(o.Window.To, 2*longestDay) // each row has its day
 	for _, h := range hours {
-		p.Hours, p.Table.Rows = append(p.Hours, h.Hour), append(p.Table.Rows, Row{Name: cli.FormatClock(h.From, "Mon 15:04")})
+		p.Hours, p.Table.Rows = append(p.Hours, h.Hour), append(p.Table.Rows, Row{Name: clock(h.From)})
 	}
 	for _, c := range hourColumns {
 		var cells []string
@@ -195,8 +196,12 @@ func extremeHours(hours []chart.Hour) []Figure {
 		each = fmt.Sprintf("%d hours", n)
 	}
 	faster := func(a, b chart.Hour) int { return cmp.Compare(a.Mean, b.Mean) }
+	layout := timeOfDay
+	if len(hours)*chart.Length(hours) > int(longestDay.Hours()) {
+		layout = "Mon 2 Jan " + timeOfDay
+	}
 	figure := func(name string, h chart.Hour) Figure {
-		return Figure{Name: name + " " + each + ", from " + cli.FormatClock(h.From, "15:04"), Value: chart.Grouped(h.Mean, 0), Unit: "/min"}
+		return Figure{Name: name + " " + each + ", from " + cli.FormatClock(h.From, layout), Value: chart.Grouped(h.Mean, 0), Unit: "/min"}
 	}
 	return []Figure{figure("Slowest", slices.MinFunc(known, faster)), figure("Fastest", slices.MaxFunc(known, faster))}
 }

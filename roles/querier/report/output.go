@@ -37,6 +37,8 @@ type Output struct {
 	WithoutAll    string `json:"-"` // see [Output.NoteWithoutAll]
 	PatientsOfAll string `json:"-"` // see [Output.NotePatientsOfAll]
 
+	JoinedFrom string `json:"-"` // "hour" or "day" if the result joins one query for each
+
 	UsedUp       string `json:"-"` // see [Output.NotePerPatient]
 	RecordedTime string `json:"-"` // see [DescribeRecordedTimes]
 

@@ -136,8 +136,10 @@ func (p *profile) hearts() {
 		run = append(run, Point{p.x(float64(i) + .5), p.y(h.Mean)})
 	}
 	flush()
+	isKnown := func(i int) bool { return i >= 0 && i < len(p.hours) && p.hours[i].Known }
 	for i, h := range p.hours {
-		if h.Known {
+		isAlone := !isKnown(i-1) && !isKnown(i+1)
+		if h.Known && (isAlone || p.step > 8) { // closer dots would cover the line
 			fmt.Fprintf(&p.b, `<circle cx="%s" cy="%s" r="2" class="dot"/>`, num(p.x(float64(i)+.5)), num(p.y(h.Mean)))
 		}
 	}
@@ -174,28 +176,35 @@ func (p *profile) rhythm() {
 	p.bottom = top + lane
 }
 
-// clock writes hours under the chart, and each date under its midnight.
+// clock writes under the chart as many hours and dates as have room. A date begins at its day.
 func (p *profile) clock() {
-	bottom, every := p.bottom, 4
-	if p.narrow || len(p.hours) > 30 {
-		every = 8
-	}
-	hours := Length(p.hours)
-	if hours > 1 || len(p.hours) <= 8 {
-		every = 1 + every/8
-	}
-	for i, h := range p.hours {
-		x := p.x(float64(i))
-		if hours > 1 && i%(2*every) == 0 || hours <= 1 && h.From.Hour()%every == 0 {
-			p.line(x, bottom, x, bottom+4, "grid")
-			p.text(x, bottom+16, middle, "k", h.From.Format("15"))
+	const hourRoom, letterWidth = 45, 6.5
+	each := Length(p.hours)
+	perHour, every := p.step/float64(each), 0
+	for _, n := range []int{12, 6, 4, 2, 1} {
+		if float64(n)*perHour >= hourRoom {
+			every = n
 		}
-		if i == 0 && h.From.Hour() < 20 || h.From.Hour() < hours && i > 0 {
-			anchor := middle
-			if i == 0 {
-				anchor = start
-			}
-			p.text(x, bottom+30, anchor, "", h.From.Format("Mon 2 Jan"))
+	}
+	layout, free := "Mon 2 Jan", 0.0
+	if 24*perHour < 11*letterWidth && len(p.hours)*each <= 8*24 { // a week's weekdays say more than its month
+		layout = "Mon 2"
+	}
+	for i := range len(p.hours) * each {
+		t, x := p.hours[i/each].From.Add(time.Duration(i%each)*time.Hour), p.x(float64(i)/float64(each))
+		isMidnight, hasLabel := t.Hour() == 0, every > 0 && t.Hour()%every == 0
+		if hasLabel || isMidnight {
+			p.line(x, p.bottom, x, p.bottom+4, "grid")
+		}
+		if hasLabel {
+			p.text(x, p.bottom+16, middle, "k", t.Format("15"))
+		}
+		date := t.Format(layout)
+		width := float64(len(date)) * letterWidth
+		beginsDay := isMidnight || i == 0 && float64(24-t.Hour())*perHour >= width
+		if beginsDay && x >= free && x+width <= p.w {
+			p.text(x, p.bottom+30, start, "", date)
+			free = x + width
 		}
 	}
 }
