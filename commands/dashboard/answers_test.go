@@ -92,7 +92,7 @@ func TestTheListHasTheWindowOfTheResult(t *testing.T) {
 		must.Equal(t, e.Window(), "23 h up to today 05:00")
 		must.Equal(t, e.Hours(), "24 h")
 
-		e.Record.Statistic, e.Record.From = string(stat.Series), e.Record.To-3600
+		e.IsPart, e.Record.From = true, e.Record.To-3600
 		must.Equal(t, e.Window(), "24 h up to today 05:20")
 	})
 }

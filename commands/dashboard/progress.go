@@ -3,9 +3,11 @@ package dashboard
 import (
 	"fmt"
 	"html/template"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 
 	"statnet/commands/dashboard/web"
 	"statnet/roles/querier"
@@ -17,6 +19,8 @@ var queueIsFull = explain.Text{What: "Too many queries are waiting", Next: "try 
 
 // queueTask queues a task and reports whether the queue had room. If not, it has responded.
 func (s *server) queueTask(w http.ResponseWriter, r *http.Request, t *task) bool {
+	t.action, t.typed = r.URL.Path, maps.Clone(r.PostForm)
+	t.typed.Del("sure")
 	if !s.workspace.enqueue(t) {
 		s.renderAskPage(w, r.PostForm, &queueIsFull, nil)
 		return false
@@ -35,7 +39,7 @@ func (s *server) queueAndFollow(w http.ResponseWriter, r *http.Request, t *task)
 func followAddress(number int) string { return "/ask?query=" + strconv.Itoa(number) }
 
 // serveAsk serves the form, or the progress of the task that the address names. When that task has
-// ended, it leads to the result, or to the form, which says why there is none.
+// ended, it leads to the result, or to the form with its entries, which says why there is none.
 func (s *server) serveAsk(w http.ResponseWriter, r *http.Request) {
 	if r.FormValue("query") == "" {
 		s.renderAskPage(w, r.Form, nil, nil)
@@ -47,12 +51,28 @@ func (s *server) serveAsk(w http.ResponseWriter, r *http.Request) {
 	case t.State == answered:
 		http.Redirect(w, r, t.Address(), http.StatusSeeOther)
 	case t.State == failed:
-		http.Redirect(w, r, "/ask", http.StatusSeeOther)
+		http.Redirect(w, r, strings.TrimSuffix("/ask?"+t.typed.Encode(), "?"), http.StatusSeeOther)
 	default:
 		p := askPage{Frame: s.frame("Query"), Tasks: namesInTasks(s.workspace.knownNames(), []task{t})}
 		p.Title, p.Every, p.Renew = t.Heading(), 1, followAddress(t.Number)
 		s.pages.Render(w, "awaited", p)
 	}
+}
+
+// stopTask stops the task that the form names, and leads to the page that follows it.
+func (s *server) stopTask(w http.ResponseWriter, r *http.Request) {
+	t, ok := s.workspace.findTask(r.PostFormValue("stop"))
+	address := followAddress(t.Number)
+	switch {
+	case t.patient != "":
+		address = progressAddress(t.patient, t.Number, "")
+	case t.window != span{}:
+		address = "/"
+	}
+	if ok {
+		s.workspace.stop(t.Number)
+	}
+	http.Redirect(w, r, address, http.StatusSeeOther)
 }
 
 // findTask returns the task with a number. ok is false if a later query has displaced it.

@@ -18,8 +18,8 @@ func (s *server) serveReceipt(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
-	if !e.Read {
-		s.renderError(w, http.StatusNotFound, "There is no such file", "This query has no receipt.")
+	if !e.HasReceipt() {
+		s.renderError(w, http.StatusNotFound, "There is no such file", "No single receipt covers this result.")
 		return
 	}
 	q := querier.New(s.workspace.node, s.workspace.ledger) // the workspace's may be busy

@@ -1,13 +1,22 @@
 package dashboard
 
 import (
+	"encoding/json"
 	"io"
 	"net/http"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
+	"statnet/chain/record"
+	"statnet/internal/disk"
 	"statnet/roles/querier"
+	"statnet/roles/querier/outcome"
+	"statnet/roles/querier/report"
+	"statnet/stat"
 	"statnet/test/courses"
+	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -47,4 +56,51 @@ func TestNoFileIsServedInRanges(t *testing.T) {
 			must.Equal(t, body, b.page(path))
 		}
 	})
+}
+
+// keepPart stores a query about one part of a week with its receipt, and returns its id. The last
+// part also has the joined result.
+func keepPart(t *testing.T, s *server, statistic stat.Statistic, from, to time.Time, isLast bool) string {
+	t.Helper()
+	spec := stat.Spec{Statistic: statistic, Signal: stat.RR}
+	request := map[string]any{"from": from, "to": to}
+	if statistic == stat.Profile {
+		spec.Cells, request["part"] = 1, true
+	}
+	leaf, err := record.Seal("ward/00", fsmtest.Signer("querier/dr-a"), &record.Query{Statistic: string(statistic), Params: spec.Params(), Cohort: "all",
+		From: uint64(from.Unix()), To: uint64(to.Unix()), MinCohort: 1, Purpose: "clinical", NotAfter: uint64(time.Now().UnixMilli()), TimeoutMS: 60_000, Coordinator: "server/s1"})
+	must.OK(t, err)
+	e, err := record.Decode(leaf)
+	must.OK(t, err)
+	asked, err := json.Marshal(request)
+	must.OK(t, err)
+	q, id := s.workspace.querier, e.QueryID()
+	folder := filepath.Dir(q.ReceiptOf(id))
+	must.OK(t, os.MkdirAll(folder, 0o700))
+	for name, text := range map[string]string{"query.cbor": string(leaf), "asked.json": string(asked), "receipt.tar": "of this part"} {
+		testkit.Write(t, filepath.Join(folder, name), text)
+	}
+	if isLast {
+		week := outcome.Stored{From: to.Add(-168 * time.Hour), To: to, Page: &report.Page{Title: "A week"}}
+		must.OK(t, disk.WriteStream(q.OutcomeOf(id), week.Encode))
+	}
+	return filepath.Base(folder)
+}
+
+func TestTheReceiptOfOnePartIsNotOfferedForAWeek(t *testing.T) {
+	for statistic, each := range map[stat.Statistic]time.Duration{stat.Series: time.Hour, stat.Profile: 24 * time.Hour} {
+		t.Run(string(statistic), func(t *testing.T) {
+			testkit.At(t, eightOClock, func(t *testing.T) {
+				s, b := entered(t, "dr-a")
+				earlier := keepPart(t, s, statistic, eightOClock.Add(-2*each), eightOClock.Add(-each), false)
+				week := keepPart(t, s, statistic, eightOClock.Add(-each), eightOClock, true)
+				wantAll(t, b.page("/answers"), week, "168 h")
+				wantNone(t, b.page("/answers"), earlier)
+				wantAll(t, b.page("/answers/"+week), "A week")
+				wantNone(t, b.page("/answers/"+week), "receipt.tar")
+				code, _ := b.get("/answers/" + week + "/receipt.tar")
+				must.Equal(t, code, http.StatusNotFound)
+			})
+		})
+	}
 }

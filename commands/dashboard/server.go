@@ -100,6 +100,7 @@ func (s *server) handler() http.Handler {
 		inside.HandleFunc("POST /patients/{patient}/read", s.storeReading)
 		inside.HandleFunc("POST /patients/{patient}/ecg", s.queryMoment)
 		inside.HandleFunc("GET /progress", s.serveProgress)
+		inside.HandleFunc("POST /progress", s.stopTask)
 		inside.HandleFunc("GET /words.css", s.serveSentenceCSS)
 		inside.HandleFunc("POST /ask", s.submitForm)
 		inside.HandleFunc("GET /ask", s.serveAsk)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -11,10 +12,12 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/fsm"
+	"statnet/chain/record"
 	"statnet/config"
 	"statnet/roles/node"
 	"statnet/roles/querier"
 	"statnet/roles/querier/explain"
+	"statnet/roles/querier/failure"
 	"statnet/roles/querier/outcome"
 	"statnet/stat"
 )
@@ -42,6 +45,10 @@ type task struct {
 	Unknown   string        // why the preview could not predict the verdict
 	Why       *explain.Text // if it failed
 	get       func(context.Context) (*querier.Result, error)
+	action    string             // the path to which its form was posted
+	typed     url.Values         // that form's values
+	stop      context.CancelFunc // set once it runs
+	ended     time.Time
 
 	// Only the task of the page Today has these.
 	failed []string // the patients whose query has brought no result
@@ -147,11 +154,24 @@ func (d *workspace) hasTodayPage() bool {
 	return may || d.courses
 }
 
-// enqueue queues a task and reports whether the queue had room. It drops the finished tasks, which the
-// list of results shows.
+// doubleClick is how long after a result the same form counts as a second click, and not as a new query.
+const doubleClick = time.Second
+
+// isRepeatedBy reports whether a new task is only a second click on this one's button.
+func (t task) isRepeatedBy(next *task) bool {
+	isFresh := t.isPending() || t.State == answered && time.Since(t.ended) < doubleClick
+	return isFresh && t.Title == next.Title && t.action == next.action && t.typed.Encode() == next.typed.Encode()
+}
+
+// enqueue queues a task and reports whether the queue had room. A second click only gets the number of
+// the first. It drops the finished tasks, which the list of results shows.
 func (d *workspace) enqueue(t *task) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if i := slices.IndexFunc(d.tasks, func(first *task) bool { return first.isRepeatedBy(t) }); i >= 0 {
+		t.Number = d.tasks[i].Number
+		return true
+	}
 	t.Number, t.Asked, t.State = d.number+1, time.Now(), waiting
 	select {
 	case d.queue <- t:
@@ -198,18 +218,58 @@ func (d *workspace) update(change func()) {
 	change()
 }
 
+// stop ends a waiting task, or interrupts a running one.
+func (d *workspace) stop(number int) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, t := range d.tasks {
+		switch {
+		case t.Number != number:
+		case t.State == waiting:
+			t.State, t.Why = failed, t.whyStopped(false)
+		case t.State == running:
+			t.stop()
+		}
+	}
+}
+
+// whyStopped says what has become of a task that the user has stopped. A query that was sent cannot be recalled.
+func (t task) whyStopped(wasSent bool) *explain.Text {
+	switch {
+	case t.Progress.Part.Of > 0:
+		return &explain.Text{What: "You stopped the query at " + t.Progress.Part.String(), Cause: "It has no result, and nothing more is sent"}
+	case wasSent:
+		return &explain.Text{What: "You stopped waiting for the query", Cause: "It had been sent, and continues in the cluster", Next: "fetch the result on the Results page if you want it"}
+	}
+	return &explain.Text{What: "You stopped the query before it was sent"}
+}
+
 func (d *workspace) runTask(ctx context.Context, t *task) {
-	d.update(func() { t.State = running })
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	isStopped := false
+	d.update(func() {
+		if isStopped = t.State == failed; !isStopped {
+			t.State, t.stop = running, stop
+		}
+	})
+	if isStopped {
+		return
+	}
 	d.querier.Progress = func(p querier.Progress) {
 		d.update(func() { t.Progress, t.ID = p, fmt.Sprintf("%x", p.QueryID) })
 	}
 	a, err := t.get(ctx)
 	d.update(func() {
-		if err == nil {
+		t.ended = time.Now()
+		switch interrupted, ok := explain.KindOf(err).(failure.Interrupted); {
+		case err == nil:
 			t.State, t.ID = answered, fmt.Sprintf("%x", a.Query.ID)
-			return
+		case ok:
+			t.State, t.Why = failed, t.whyStopped(interrupted.Query != record.Hash{})
+		default:
+			t.State, t.Why = failed, explain.Page(err)
 		}
-		t.State, t.Why = failed, explain.Page(err)
 	})
 }
 
