@@ -32,6 +32,7 @@ var acceptedNames = strings.NewReplacer(
 	"SDNN", "SDNN "+acceptedOnly,
 	"Pooled SD (root of RR variance)", "Pooled SD "+acceptedOnly,
 	"Pooled SD of RR intervals", "Pooled SD "+acceptedOnly,
+	"Pooled SD", "Pooled SD "+acceptedOnly,
 	" patients", " patients, "+acceptedOnly,
 )
 
@@ -73,7 +74,7 @@ var shortSpreadNames = strings.NewReplacer(displayNames["variance"], "variance",
 // all intervals, and names what the others leave out. Pages are stored in the order of statnet 0.11,
 // so that its results are shown and compared alike.
 func (r Page) WithAllIntervalsFirst() Page {
-	at := slices.IndexFunc(r.Figures, func(f Figure) bool { return f.Name == allVarianceName || f.Name == allStdDevName })
+	at := slices.IndexFunc(r.Figures, isOfAllIntervals)
 	if at < 1 {
 		return r
 	}
@@ -87,6 +88,8 @@ func (r Page) WithAllIntervalsFirst() Page {
 	}
 	return r
 }
+
+func isOfAllIntervals(f Figure) bool { return f.Name == allVarianceName || f.Name == allStdDevName }
 
 // allFigures returns the page's figures of all intervals, without those that have no value.
 func allFigures(o Output) (out []Figure) {

@@ -112,9 +112,9 @@ func TestExportsAddAllIntervalsAfterTheReleasedValues(t *testing.T) {
 	var before, after fhirBundle
 	must.OK(t, json.Unmarshal([]byte(bundleOf(t, plain, "")), &before))
 	must.OK(t, json.Unmarshal([]byte(bundleOf(t, in, "")), &after))
-	released := len(before.Entries) - 3 // the rate, the share and the report come last
+	released := len(before.Entries) - 5 // the rate, the share, the beats, the time and the report come last
 	must.Equal(t, after.Entries[:released], before.Entries[:released])
-	must.Equal(t, len(after.Entries), released+5)
+	must.Equal(t, len(after.Entries), released+7)
 	for i, want := range []struct {
 		code  string
 		value stat.Decimal

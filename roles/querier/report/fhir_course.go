@@ -80,8 +80,21 @@ func (b *bundler) addCourse(c stat.PatientCourse, patient, like resource, caveat
 		report.Result = append(report.Result, reference{Reference: b.add(made), Display: made.Code.Text})
 	}
 	b.addFinding(c, &report)
+	for _, made := range b.observations(courseFields(c), report) {
+		report.Result = append(report.Result, reference{Reference: b.add(made), Display: made.Code.Text})
+	}
 	report.Conclusion = caveat + report.Conclusion
 	b.add(report)
+}
+
+// courseFields returns the figures of a patient's report that her five-minute rates and events do not give.
+func courseFields(c stat.PatientCourse) []field {
+	rejected := Output{Beats: stat.Cell{Count: c.Beats - c.RejectedBeats}, Coverage: Coverage{RejectedBeats: stat.Cell{Count: c.RejectedBeats}}}
+	out := []field{{label: "variance", name: displayNames["variance"], exact: c.RRVariance, unit: "ms2", note: describeRejected(rejected)}}
+	if c.Slowest != nil { // otherwise no five minutes have a reliable rate
+		out = append(out, field{label: "heart_rate", name: displayNames["heart_rate"], exact: c.MeanRate(), unit: "1/min"})
+	}
+	return out
 }
 
 // ecgOf returns the Observation of an ECG strip, in mV.

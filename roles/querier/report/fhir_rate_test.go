@@ -2,6 +2,7 @@ package report
 
 import (
 	"encoding/json"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -58,19 +59,19 @@ func TestOnePatientHasAVitalSign(t *testing.T) {
 	new(bundler).completeObservation(&slow, resource{})
 	event, err := json.MarshalIndent(fhirBundle{Entries: []entry{{Resource: slow}}}, "", "  ")
 	must.OK(t, err)
-	asOlderBuild := strings.NewReplacer(`"urn:statnet:measure"`, `"http://loinc.org"`, `"mean_heart_rate"`, `"8867-4"`)
+	asOlderBuild := regexp.MustCompile(`"urn:statnet:measure"(,\s+"code": )"mean_heart_rate"`)
 	for name, tt := range map[string]struct {
 		bundle string
 		want   int
 	}{
 		"patient": {patient, 1}, "cohort": {cohort, 0}, "event": {string(event) + "\n", 0},
-		"course": {bundleOf(t, course, ""), 0},
+		"course": {bundleOf(t, course, ""), 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := checkHeartRates(t, tt.bundle); got != tt.want {
 				t.Errorf("%d vital signs, want %d", got, tt.want)
 			}
-			old := asOlderBuild.Replace(tt.bundle)
+			old := asOlderBuild.ReplaceAllString(tt.bundle, `"http://loinc.org"$1"8867-4"`)
 			if !strings.Contains(old, "8867-4") {
 				t.Fatalf("the bundle has no heart rate: %s", old)
 			}

@@ -40,6 +40,14 @@ func (r rhythmSummary) describeLimits(unjudged bool) string {
 // isAboutRecordedTime reports whether a result of [rhythmSummary.limitation] states the recorded time.
 func isAboutRecordedTime(limitation string) bool { return strings.HasPrefix(limitation, "recorded ") }
 
+// savedFinding returns the finding for CSV and FHIR. Only the page derives that of a [screening].
+func savedFinding(o Output) *Finding {
+	if o.Finding != nil {
+		return (*Finding)(o.Finding)
+	}
+	return pageFinding(o)
+}
+
 // pageFinding returns the finding for the page, or nil if there is none.
 func pageFinding(o Output) *Finding {
 	if s, _ := screeningOf(o); s.advice != "" {

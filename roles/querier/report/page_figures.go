@@ -40,14 +40,11 @@ func (r *Page) setNumbers(o Output) {
 		if describeRejected(o) != "" {
 			r.Caution = "The histogram omits the rejected beats, so it may hide an irregular rhythm."
 		}
-	case o.Statistic == stat.Profile:
-		r.Figures = append(r.Figures, extremesOfProfile(o, r.Profile)...)
-		r.Caution = joinSentences(describeProfileRates(o))
-		r.addBeats(o, fields)
 	default:
-		if r.Profile != nil {
-			r.Figures = append(r.Figures, extremeHours(r.Profile.Hours)...)
+		if o.Statistic == stat.Profile {
+			r.Caution = joinSentences(describeProfileRates(o))
 		}
+		r.Figures = append(r.Figures, extremesOf(o, r.Profile)...)
 		r.addBeats(o, fields)
 	}
 	switch s := recordedPercent(o); {
@@ -133,10 +130,15 @@ func rootOfVariance(o Output, headlines []field) []Figure {
 	return []Figure{{Name: name + " (its square root)", Value: chart.Grouped(math.Sqrt(variance), 0), Unit: "ms"}}
 }
 
-// extremesOfProfile returns the slowest and the fastest hour, unless the rejected beats, which the hours
-// omit, are many or put the mean of all beats outside their range.
-func extremesOfProfile(o Output, p *Profile) []Figure {
-	if p == nil || describeRejected(o) != "" {
+// extremesOf returns the slowest and the fastest hour. A profile has none if the rejected beats, which
+// its hours omit, are many or put the mean of all beats outside their range.
+func extremesOf(o Output, p *Profile) []Figure {
+	switch {
+	case p == nil:
+		return nil
+	case o.Statistic != stat.Profile:
+		return extremeHours(p.Hours)
+	case describeRejected(o) != "":
 		return nil
 	}
 	const rounding = 1 // 1/min
@@ -149,6 +151,35 @@ func extremesOfProfile(o Output, p *Profile) []Figure {
 	return extremeHours(p.Hours)
 }
 
+// derivedFields returns the numbers that a page derives from a result, for the files that are saved with
+// it: the root of a variance, the share of rejected beats, the extreme hours and each hour's patients.
+func derivedFields(o Output) []field {
+	l := fieldList{Output: o, over: ShortLength(meanRecorded(o))}
+	_, isScreened := screeningOf(o)
+	if variance, ok := o.Value.Number.Float(); ok && isScreened && o.Statistic == stat.Variance {
+		label := "sdnn"
+		if o.PatientsOfValue() > 1 {
+			label = "pooled_stddev"
+		}
+		l.add(label, stat.Quantity{Value: decimalOf(math.Sqrt(variance)), Unit: "ms"})
+	}
+	isShare := func(f field) bool { return f.label == "rejected_share" }
+	if !isScreened && rejectedBeats(o) != nil && !slices.ContainsFunc(fieldsOf(o), isShare) {
+		l.add("rejected_share", stat.Quantity{Value: decimalOf(rejectedShare(o)), Unit: "1"})
+	}
+	for _, f := range extremesOf(o, profileOf(o)) {
+		l.out = append(l.out, field{name: f.Name, exact: stat.Decimal(f.Value), unit: "1/min"})
+	}
+	for _, h := range hoursOf(o) {
+		if h.patients != nil && !o.isOnePatient() {
+			f := countField("Patients", *h.patients, "patients")
+			f.hour = &h
+			l.out = append(l.out, f)
+		}
+	}
+	return l.out
+}
+
 // acceptedBeats returns the number of accepted beats, unless that is the statistic itself.
 func acceptedBeats(o Output) []Figure {
 	if o.Statistic == stat.Count && !o.Value.Absent() {
@@ -157,12 +188,14 @@ func acceptedBeats(o Output) []Figure {
 	return []Figure{{Name: displayNames["count"], Value: formatCell(o.Beats)}}
 }
 
+const rejectedName = "Rejected"
+
 // rejectedBeats returns the share of rejected beats, unless it is suppressed.
 func rejectedBeats(o Output) []Figure {
 	if o.Coverage.RejectedBeats.Hidden() {
 		return nil
 	}
-	return []Figure{{Name: "Rejected", Value: chart.Grouped(100*rejectedShare(o), 1), Unit: "% of the beats"}}
+	return []Figure{{Name: rejectedName, Value: chart.Grouped(100*rejectedShare(o), 1), Unit: "% of the beats"}}
 }
 
 // addBeats adds the accepted beats to the table, and the rejected ones unless a note gives their share.

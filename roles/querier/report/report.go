@@ -11,7 +11,11 @@
 // writes them patient by patient; see [Course].
 package report
 
-import "io"
+import (
+	"io"
+
+	"statnet/stat"
+)
 
 // Input is a result together with the facts about its query that documents state.
 type Input struct {
@@ -24,7 +28,7 @@ type Input struct {
 
 // title returns the heading of every document.
 func (in Input) title() string {
-	title := "Heart rhythm"
+	title := headingOf(in.Output.Statistic, in.Output.Signal)
 	switch {
 	case len(in.Output.Named) > 0:
 	case in.Output.Cohort == "all":
@@ -36,6 +40,16 @@ func (in Input) title() string {
 		return title
 	}
 	return title + ", " + formatLength(in.Output.Window.Length())
+}
+
+// rhythmHeading begins the title of a trend. Releases up to 0.11 gave it to every result.
+const rhythmHeading = "Heart rhythm"
+
+func headingOf(statistic stat.Statistic, signal stat.Signal) string {
+	if statistic == stat.Course {
+		return rhythmHeading
+	}
+	return NameOf(statistic, signal)
 }
 
 // WriteHTML writes the result as a self-contained HTML file.

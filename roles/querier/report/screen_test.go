@@ -97,7 +97,7 @@ func TestExportsHaveTheRateAndTheIrregularBeats(t *testing.T) {
 	for _, statistic := range []stat.Statistic{stat.Variance, stat.StdDev} {
 		in := hourOfOne(t, statistic, 2800, 1400)
 		must.Contains(t, printedAs(t, cli.CSV, in.Output), "eligible patients,6\nheart_rate,70 1/min\nrejected_share,0.333333\nhandling,")
-		must.Contains(t, document(t, in.WriteCSV), "\nMean heart rate,70,/min,\nIrregular or disturbed,33.3,%,share of the beats\nhandling,")
+		must.Contains(t, document(t, in.WriteCSV), "\nMean heart rate,70,/min,\nIrregular or disturbed,33.3,%,share of the beats\n")
 		bundle := bundleOf(t, in, "")
 		keep(t, string(statistic), bundle)
 		must.Equal(t, codedValues(t, bundle)["8867-4"], "70 /min")
