@@ -31,7 +31,7 @@ func TestTheListHasAllIntervalsAndTheIrregularBeats(t *testing.T) {
 	must.Equal(t, e.Detail(), "Variance without irregular beats: 1; RMSSD of all intervals: 1; Mean heart rate: 1; Irregular or disturbed: 1")
 }
 
-func TestVariancesAreComparedByTheFigureThatLeads(t *testing.T) {
+func TestVariancesAreComparedWithTheirLike(t *testing.T) {
 	day := time.Date(2026, 12, 21, 9, 0, 0, 0, time.UTC)
 	stored := func(daysAgo int, accepted, all string) entry {
 		e := at(day.AddDate(0, 0, -daysAgo), "", "p", "", false)
@@ -41,7 +41,10 @@ func TestVariancesAreComparedByTheFigureThatLeads(t *testing.T) {
 		}
 		return e
 	}
-	for want, before := range map[string]entry{"up from 500 ms², 2 h": stored(1, "400", "500"), "": stored(1, "400", "")} {
+	for want, before := range map[string]entry{
+		"Variance of all intervals up from 500 to 900 ms²; Variance without irregular beats down from 400 to 300 ms²": stored(1, "400", "500"),
+		"Variance without irregular beats down from 400 to 300 ms²; not compared: Variance of all intervals":          stored(1, "400", ""),
+	} {
 		got, _ := describeChange(before, stored(0, "300", "900"))
 		must.Equal(t, got, want)
 	}

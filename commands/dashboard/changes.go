@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"html/template"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -17,8 +16,8 @@ import (
 func addChanges(entries []entry) []entry {
 	ordered := byWindow(entries)
 	for i, e := range ordered {
-		if before := slices.IndexFunc(ordered[i+1:], func(o *entry) bool { return o.key == e.key }); before >= 0 {
-			e.Change, e.moved = describeChange(*ordered[i+1+before], *e)
+		if before := previousOf(e, ordered[i+1:]); before != nil {
+			e.Change, e.moved = describeChange(*before, *e)
 		}
 	}
 	return entries
@@ -38,82 +37,225 @@ func byWindow(entries []entry) (out []*entry) {
 	return out
 }
 
-// firstFigure returns the first figure, by which results are compared. ok is false if the rhythm could
-// not be judged, or the figure is only a bound ("at least 9.0"). Stored pages of every release hold
-// their figures as text.
-func (e entry) firstFigure() (f report.Figure, x float64, ok bool) {
-	if !e.hasLeadingFigure() || e.Shown.Page.Finding != nil && e.Shown.Page.Finding.Unjudged {
-		return f, 0, false
+// previousOf returns the first of the older entries that is a result of the same query, or nil.
+func previousOf(e *entry, older []*entry) *entry {
+	for _, o := range older {
+		if o.key == e.key && !o.Shown.Page.Stopped() {
+			return o
+		}
 	}
-	f = e.Shown.Page.WithAllIntervalsFirst().Figures[0]
-	x, err := strconv.ParseFloat(strings.ReplaceAll(f.Value, "\u202f", ""), 64)
-	return f, x, err == nil
+	return nil
 }
 
-// describeChange says how the first figure has moved from before to after, and how much their windows
-// overlap. Results from different numbers of patients are not compared. moved is false if the
-// figure cannot be compared, or is unchanged and no patient has new AF.
-func describeChange(before, after entry) (text string, moved bool) {
-	is, y, ok := after.firstFigure()
-	was, x, both := before.firstFigure()
+func (e entry) isUnjudged() bool { return e.Shown.Page.Finding != nil && e.Shown.Page.Finding.Unjudged }
+
+// change is a figure that differs from that of the earlier result. was is zero if that had none.
+type change struct{ was, is report.Number }
+
+// isWorse reports whether the figure has left the range that needs no look, or moved further from it.
+func (c change) isWorse() bool { return c.is.Excess > c.was.Excess }
+
+func gravestFirst(a, b change) int {
+	return cmp.Or(trueFirst(a.isWorse(), b.isWorse()), cmp.Compare(a.is.Rank, b.is.Rank))
+}
+
+// origin says where the figure has come from.
+func (c change) origin() string {
 	switch {
-	case !ok || !both || is.Name != was.Name:
-		return "", false
-	case after.isCourse() && after.windowLength() < wholeDay: // a calm hour after an event is no recovery
-		return "", false
-	case before.Shown.Page.Whom != after.Shown.Page.Whom:
-		return "not comparable: different patients", false
-	case x == y:
-		text = "as before"
-	case y > x:
-		text = "up from " + strings.TrimSpace(was.Value+" "+was.Unit)
-	default:
-		text = "down from " + strings.TrimSpace(was.Value+" "+was.Unit)
+	case c.was.Value == "":
+		return "from no value"
+	case c.is.X > c.was.X:
+		return "up from " + c.was.Value
+	case c.is.X < c.was.X:
+		return "down from " + c.was.Value
 	}
-	aboutAF, newAF := describeNewAF(before.af, after.af)
-	text += aboutAF
+	return "from " + c.was.Value
+}
+
+func (c change) String() string {
+	return strings.TrimSpace(c.is.Name + " " + c.origin() + " to " + c.is.Value + " " + c.is.Unit)
+}
+
+// comparison is what distinguishes a result from an earlier one of the same query.
+type comparison struct {
+	changes    []change // gravest first
+	uncompared []string // the figures that only one of them has
+	remarks    []string
+	hasNewSign bool // a trend has new AF
+}
+
+// compareResults compares every figure of two results. If they cannot be compared, ok is false, and
+// a remark may say why.
+func compareResults(before, after entry) (c comparison, ok bool) {
+	switch {
+	case !after.hasLeadingFigure() || !before.hasLeadingFigure():
+		return c, false
+	case after.isCourse() && after.windowLength() < wholeDay: // a calm hour after an event is no recovery
+		return c, false
+	case before.Shown.Page.Whom != after.Shown.Page.Whom:
+		return comparison{remarks: []string{"not comparable: different patients"}}, false
+	}
+	c.compareNumbers(before.Shown.Page.Numbers(), after.Shown.Page.Numbers())
+	if after.isUnjudged() { // poor data can show a disorder, but no recovery
+		if c.changes = slices.DeleteFunc(c.changes, func(x change) bool { return !x.isWorse() }); len(c.changes) == 0 {
+			return comparison{remarks: []string{"not comparable: this result could not be judged"}}, false
+		}
+		c.uncompared = []string{"the other figures, because this result could not be judged"}
+	}
+	c.remarks, c.hasNewSign = describeNewAF(before.af, after.af)
+	c.remarks = append(c.remarks, describeLimits(before, after)...)
+	return c, true
+}
+
+func (c *comparison) compareNumbers(before, after []report.Number) {
+	for _, is := range after {
+		x := change{is: is}
+		if i := slices.IndexFunc(before, func(n report.Number) bool { return n.Key == is.Key }); i >= 0 {
+			x.was = before[i]
+			before = slices.Delete(before, i, i+1)
+		}
+		switch {
+		case x.was.Value == "" && !x.isWorse():
+			c.uncompared = append(c.uncompared, is.Name)
+		case x.was.Value != is.Value:
+			c.changes = append(c.changes, x)
+		}
+	}
+	for _, was := range before {
+		c.uncompared = append(c.uncompared, was.Name)
+	}
+	slices.SortStableFunc(c.changes, gravestFirst)
+}
+
+// describeLimits says what weakens a comparison: poor or missing data, and windows that overlap.
+func describeLimits(before, after entry) (out []string) {
+	if before.isUnjudged() {
+		out = append(out, "the earlier result could not be judged")
+	}
+	if before.Shown.Page.Partial != nil {
+		out = append(out, "the earlier result is partial")
+	}
+	if after.Shown.Page.Partial != nil {
+		out = append(out, "this result is partial")
+	}
 	_, earlierEnd := before.resultWindow()
 	from, to := after.resultWindow()
 	switch shared := earlierEnd.Sub(from); {
 	case shared >= to.Sub(from):
-		text += "; the same hours"
+		out = append(out, "the same hours")
 	case shared >= record.WindowGrain*time.Second:
-		text += "; " + report.ShortLength(shared) + " in common"
+		out = append(out, report.ShortLength(shared)+" in common")
 	}
-	return text, x != y || newAF
+	return out
 }
 
-// news is a query whose result for the latest window differs from the one before.
+// changesInFull is how many changes stand with their values, unless more than these are for the worse.
+const changesInFull = 3
+
+// describeChange names the figures that differ between before and after, gravest first. It says "as
+// before" only if it has compared every figure. moved reports whether anything has changed.
+func describeChange(before, after entry) (text string, moved bool) {
+	c, ok := compareResults(before, after)
+	var parts, others []string
+	for i, x := range c.changes {
+		if i < changesInFull || x.isWorse() {
+			parts = append(parts, x.String())
+		} else {
+			others = append(others, x.is.Name)
+		}
+	}
+	switch {
+	case !ok || parts != nil:
+	case after.isCourse(): // its only figure counts patients, whose findings may be others
+		parts = []string{"as many patients with a finding"}
+	case c.uncompared != nil:
+		parts = []string{"no change in the figures that both results have"}
+	default:
+		parts = []string{"as before"}
+	}
+	parts = append(parts, c.remarks...)
+	if others != nil {
+		parts = append(parts, "also changed: "+strings.Join(others, ", "))
+	}
+	if c.uncompared != nil {
+		parts = append(parts, "not compared: "+strings.Join(c.uncompared, ", "))
+	}
+	return strings.Join(parts, "; "), len(c.changes) > 0 || c.hasNewSign
+}
+
+// news is the gravest change of a query whose result for the latest window differs from the one before.
 type news struct {
 	Title, Value, Unit, Text string
 	Look                     bool
 	Trend                    template.HTML
+
+	gravest change
 }
 
-// newsOf returns at most three changes, those with a finding first.
+// newsOf returns the changes for the worse, gravest first, and others if that makes no more than three.
 func newsOf(entries []entry) (out []news) {
 	seen := map[string]bool{}
 	ordered := byWindow(entries)
 	for i, e := range ordered {
-		f, _, _ := e.firstFigure()
 		if seen[e.key] || e.Shown.Page.Stopped() {
 			continue
 		}
-		seen[e.key] = true
-		if !e.moved {
+		if seen[e.key] = true; e.moved {
+			out = append(out, newsOfQuery(e, ordered[i+1:]))
+		}
+	}
+	slices.SortStableFunc(out, func(a, b news) int {
+		return cmp.Or(trueFirst(a.gravest.isWorse(), b.gravest.isWorse()), trueFirst(a.Look, b.Look), gravestFirst(a.gravest, b.gravest))
+	})
+	n := min(3, len(out))
+	for n < len(out) && out[n].gravest.isWorse() {
+		n++
+	}
+	return out[:n]
+}
+
+// newsOfQuery returns the news of an entry that has moved. older is ordered by [byWindow].
+func newsOfQuery(e *entry, older []*entry) news {
+	c, _ := compareResults(*previousOf(e, older), *e)
+	var n news
+	var parts []string
+	if len(c.changes) > 0 {
+		n.gravest, parts = c.changes[0], []string{c.changes[0].origin()}
+	} else {
+		n.gravest.is = e.Shown.Page.Numbers()[0]
+	}
+	f := n.gravest.is
+	if f.Note != "" {
+		parts = append(parts, f.Note)
+	}
+	for _, x := range c.changes[min(1, len(c.changes)):] {
+		if x.isWorse() {
+			parts = append(parts, x.String())
+		}
+	}
+	if e.isCourse() && (c.hasNewSign || f.X > n.gravest.was.X) { // a trend's events rank with the gravest figure
+		n.gravest = change{is: report.Number{Excess: 1}}
+	}
+	n.Title, n.Value, n.Unit = e.Whom+", "+e.Window()+": "+f.Name, f.Value, f.Unit
+	n.Text, n.Look, n.Trend = strings.Join(append(parts, c.remarks...), "; "), e.Look(), trendOf(f, e, older)
+	return n
+}
+
+// trendOf draws a figure of an entry, and its values in up to eleven older results about the same patients.
+func trendOf(f report.Number, e *entry, older []*entry) template.HTML {
+	values := []float64{f.X}
+	for _, o := range older {
+		if len(values) == 12 || o.key != e.key || o.Shown.Page.Whom != e.Shown.Page.Whom || o.isUnjudged() {
 			continue
 		}
-		var values []float64
-		for _, old := range slices.Backward(ordered[i:]) {
-			if was, x, ok := old.firstFigure(); ok && was.Name == f.Name && old.key == e.key && old.Shown.Page.Whom == e.Shown.Page.Whom {
-				values = append(values, x)
+		for _, was := range o.Shown.Page.Numbers() {
+			if was.Key == f.Key {
+				values = append(values, was.X)
 			}
 		}
-		out = append(out, news{Title: e.Whom + ": " + strings.ToLower(f.Name[:1]) + f.Name[1:] + ", " + e.Window(), Value: f.Value, Unit: f.Unit, Text: strings.TrimSuffix(e.Change+"; "+f.Note, "; "), Look: e.Look(),
-			Trend: chart.Trend(values[max(0, len(values)-12):])})
 	}
-	slices.SortStableFunc(out, func(a, b news) int { return trueFirst(a.Look, b.Look) })
-	return out[:min(3, len(out))]
+	slices.Reverse(values)
+	return chart.Trend(values)
 }
 
 // trueFirst is a comparison function that sorts true before false.

@@ -32,21 +32,21 @@ func isSearched(af *stat.AFSummary) bool { return af != nil && af.UnsearchedSeco
 
 // describeNewAF returns what the change of a course adds to its count of findings: who has new AF, and
 // that the earlier count rests on another analysis.
-func describeNewAF(before, after afByPatient) (text string, isNew bool) {
+func describeNewAF(before, after afByPatient) (remarks []string, isNew bool) {
 	var patients []string
 	for _, id := range slices.SortedFunc(maps.Keys(after), web.CompareNatural) {
 		switch was, recorded := before[id]; {
 		case !recorded || after[id] == nil:
 		case !isSearched(was):
-			text = "; the earlier result was not fully searched for AF"
+			remarks = []string{"the earlier result was not fully searched for AF"}
 		case !hasAF(was) && hasAF(after[id]):
 			patients = append(patients, id)
 		}
 	}
 	if patients == nil {
-		return text, false
+		return remarks, false
 	}
-	return "; new suspected AF in " + describeSubject("", patients) + text, true
+	return slices.Insert(remarks, 0, "new suspected AF in "+describeSubject("", patients)), true
 }
 
 // previousDayAfter is how much earlier a result must end to count as the previous day's. A query that

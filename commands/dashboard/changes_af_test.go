@@ -47,11 +47,11 @@ func TestAFSinceYesterday(t *testing.T) {
 		unsearched     int // yesterday's first epochs
 		today, results string
 	}{
-		{"new", []episode{today}, 0, `The AF is new. Before \(24 h up to Tue 22 Dec 08:00\): no AF in the 24 h searched`, "What changed.*as before; new suspected AF in p-0001"},
-		{"again", []episode{yesterday, today}, 0, "Before .*: AF burden 25.0 %", "as before Verified"},
-		{"ended", []episode{yesterday}, 0, "Before .*: AF burden 25.0 %", "as before Verified"},
-		{"updated today", []episode{today}, days.Epochs, "Before .*: not searched for AF", "as before; the earlier result was not fully searched"},
-		{"updated yesterday", []episode{today}, days.Epochs - 12, "Before .*: no AF in the 1 h searched", "as before; the earlier result was not fully searched"},
+		{"new", []episode{today}, 0, `The AF is new. Before \(24 h up to Tue 22 Dec 08:00\): no AF in the 24 h searched`, "What changed.*new suspected AF in p-0001.*as many patients with a finding; new suspected AF in p-0001"},
+		{"again", []episode{yesterday, today}, 0, "Before .*: AF burden 25.0 %", "as many patients with a finding Verified"},
+		{"ended", []episode{yesterday}, 0, "Before .*: AF burden 25.0 %", "as many patients with a finding Verified"},
+		{"updated today", []episode{today}, days.Epochs, "Before .*: not searched for AF", "as many patients with a finding; the earlier result was not fully searched"},
+		{"updated yesterday", []episode{today}, days.Epochs - 12, "Before .*: no AF in the 1 h searched", "as many patients with a finding; the earlier result was not fully searched"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			testkit.At(t, eightOClock, func(t *testing.T) {

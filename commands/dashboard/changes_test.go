@@ -1,6 +1,10 @@
 package dashboard
 
 import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -8,6 +12,10 @@ import (
 	"statnet/chain/record"
 	"statnet/roles/querier/outcome"
 	"statnet/roles/querier/report"
+	"statnet/stat"
+	"statnet/test/fsmtest"
+	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 // at returns the entry of a query, run at day, for the two hours before it.
@@ -17,50 +25,148 @@ func at(day time.Time, key, whom, rate string, weekly bool) entry {
 		Shown: &outcome.Stored{From: day.Add(-2 * time.Hour), To: day, Page: &report.Page{Whom: whom, Badge: report.Badge{Icon: report.IconOK}, Figures: []report.Figure{{Name: "Mean heart rate", Value: rate, Unit: "/min"}}}}}
 }
 
-// TestChange checks that only results with the same patients and first figure are compared.
-func TestChange(t *testing.T) {
-	day := time.Date(2026, 12, 21, 9, 0, 0, 0, time.UTC)
-	for _, tt := range []struct{ whomThen, whomNow, then, now, want string }{
-		{"p", "p", "73", "76", "up from 73 /min"},
-		{"p", "p", "1\u202f073", "76", "down from 1\u202f073 /min"},
-		{"p", "p", "76", "76", "as before"},
-		{"9 of 9 patients", "6 of 9 patients", "73", "76", "not comparable: different patients"},
-		{"p", "p", "–", "76", ""},
+// withNumbers returns an entry whose page has figures and rows, each written as "name|value|unit". The name of a row begins with "+".
+func withNumbers(day time.Time, key string, numbers ...string) entry {
+	e := at(day, key, "p", "", false)
+	page := e.Shown.Page
+	e.Whom, page.Figures = key, nil
+	for _, text := range numbers {
+		part := strings.Split(text+"|", "|")
+		if name, isRow := strings.CutPrefix(part[0], "+"); isRow {
+			page.Table.Rows = append(page.Table.Rows, report.Row{Name: name, Cells: part[1:2]})
+		} else {
+			page.Figures = append(page.Figures, report.Figure{Name: name, Value: part[1], Unit: part[2]})
+		}
+	}
+	return e
+}
+
+func TestAComparisonCoversEveryFigure(t *testing.T) {
+	const rate, pauses = "Mean heart rate|70|/min", "Pauses over 3 s|0"
+	for name, tt := range map[string]struct {
+		then, now []string
+		want      string
+	}{
+		"equal":       {[]string{rate, pauses}, []string{rate, pauses}, "as before"},
+		"second":      {[]string{rate, pauses}, []string{rate, "Pauses over 3 s|25|in 35 min"}, "Pauses over 3 s up from 0 to 25"},
+		"in a row":    {[]string{rate, "+RMSSD, ms|20"}, []string{rate, "+RMSSD (without 12 % of the beats), ms|31"}, "RMSSD up from 20 to 31 ms"},
+		"with a time": {[]string{"RR variance|6\u202f029|ms², 1 h"}, []string{"RR variance|900|ms², 1 h"}, "RR variance down from 6\u202f029 to 900 ms²"},
+		"a bound":     {[]string{rate, "+Longest interval, ms|at least 980"}, []string{rate, "+Longest interval, ms|at least 1\u202f500"}, "Longest interval up from at least 980 to at least 1\u202f500 ms"},
+		"other hour":  {[]string{"Slowest hour, from 04:00|50|/min"}, []string{"Slowest hour, from 05:00|52|/min"}, "Slowest hour up from 50 to 52 /min"},
+		"worse first": {[]string{"Pauses over 3 s|2", rate}, []string{pauses, "Mean heart rate|140|/min"}, "Mean heart rate up from 70 to 140 /min; Pauses over 3 s down from 2 to 0"},
+		"many": {[]string{"a|1", "b|1", "c|1", "d|1", pauses}, []string{"a|2", "b|2", "c|2", "d|2", "Pauses over 3 s|1"},
+			"Pauses over 3 s up from 0 to 1; a up from 1 to 2; b up from 1 to 2; also changed: c, d"},
+		"appeared":  {[]string{rate}, []string{rate, "+Time under 50/min, %|at least 9.0"}, "Time under 50/min from no value to at least 9.0 %"},
+		"only now":  {[]string{rate}, []string{rate, pauses}, "no change in the figures that both results have; not compared: Pauses over 3 s"},
+		"only then": {[]string{rate, pauses}, []string{rate}, "no change in the figures that both results have; not compared: Pauses over 3 s"},
+		"no value":  {[]string{rate, "SDNN|–"}, []string{rate, "SDNN|20|ms"}, "no change in the figures that both results have; not compared: SDNN"},
+		"older names": {[]string{rate, "Recorded|100|% of time", "+Mean heart rate, /min|70", "+Recorded time, %|100", "+Deviation of all beats, ms|40", "+Time over 100 /min, %|0.5", "+Beats rejected, %|1.5"},
+			[]string{rate, "Recorded|100|% of time", "+Pooled SD of RR intervals, ms|40", "+Time over 100/min, %|0.5", "+Rejected, % of the beats|1.5"}, "as before"},
 	} {
-		got, moved := describeChange(at(day.AddDate(0, 0, -1), "", tt.whomThen, tt.then, false), at(day, "", tt.whomNow, tt.now, false))
-		if got != tt.want || moved != strings.Contains(tt.want, " from ") {
-			t.Errorf("%+v: %q, moved %t", tt, got, moved)
-		}
+		t.Run(name, func(t *testing.T) {
+			got, moved := describeChange(withNumbers(eightOClock.AddDate(0, 0, -1), "", tt.then...), withNumbers(eightOClock, "", tt.now...))
+			must.Equal(t, got, tt.want)
+			must.Equal(t, moved, strings.Contains(tt.want, " from "))
+		})
 	}
-	for apart, want := range map[time.Duration]string{0: "up from 73 /min; the same hours", 30 * time.Minute: "up from 73 /min; 90 min in common", 118 * time.Minute: "up from 73 /min", 2 * time.Hour: "up from 73 /min"} {
-		if got, _ := describeChange(at(day, "", "p", "73", false), at(day.Add(apart), "", "p", "76", false)); got != want {
-			t.Errorf("%v later: %q, want %q", apart, got, want)
-		}
+}
+
+func TestAComparisonStatesItsLimits(t *testing.T) {
+	const rise = "Mean heart rate up from 73 to 76 /min"
+	unjudged := &report.Finding{Unjudged: true}
+	for want, alter := range map[string]func(before, after *report.Page){
+		"not comparable: different patients":              func(before, _ *report.Page) { before.Whom = "6 of 9 patients" },
+		"not comparable: this result could not be judged": func(_, after *report.Page) { after.Finding = unjudged },
+		rise + "; the earlier result could not be judged": func(before, _ *report.Page) { before.Finding = unjudged },
+		rise + "; the earlier result is partial":          func(before, _ *report.Page) { before.Partial = &report.Message{} },
+		rise + "; this result is partial":                 func(_, after *report.Page) { after.Partial = &report.Message{} },
+		"Mean heart rate down from 73 to 40 /min; not compared: the other figures, because this result could not be judged": func(_, after *report.Page) {
+			after.Finding, after.Figures[0].Value = unjudged, "40"
+		},
+	} {
+		before, after := at(eightOClock.AddDate(0, 0, -1), "", "p", "73", false), at(eightOClock, "", "p", "76", false)
+		alter(before.Shown.Page, after.Shown.Page)
+		got, moved := describeChange(before, after)
+		must.Equal(t, got, want)
+		must.Equal(t, moved, strings.Contains(want, " from "))
 	}
-	other := at(day.AddDate(0, 0, -1), "", "p", "95.8", false)
-	other.Shown.Page.Figures[0].Name = "Irregular rhythm"
-	if got, _ := describeChange(other, at(day, "", "p", "76", false)); got != "" {
-		t.Errorf("an answer without that figure: %q", got)
+	for apart, want := range map[time.Duration]string{0: "; the same hours", 30 * time.Minute: "; 90 min in common", 118 * time.Minute: "", 2 * time.Hour: ""} {
+		got, _ := describeChange(at(eightOClock, "", "p", "73", false), at(eightOClock.Add(apart), "", "p", "76", false))
+		must.Equal(t, got, rise+want)
 	}
-	other.Shown.Page.Figures = append(other.Shown.Page.Figures, report.Figure{Name: "Mean heart rate", Value: "73", Unit: "/min"})
-	if got, _ := describeChange(other, at(day, "", "p", "76", false)); got != "" {
-		t.Errorf("a figure that stood second: %q", got)
+}
+
+func TestWhatChangedHasEveryChangeForTheWorseFirst(t *testing.T) {
+	var entries []entry
+	for _, now := range [][]string{{"calm", "72", "0"}, {"fast", "130", "0"}, {"slow", "40", "0"}, {"pauses", "71", "25"}, {"faster", "150", "0"}, {"same", "70", "0"}} {
+		entries = append(entries, withNumbers(eightOClock, now[0], "Mean heart rate|"+now[1]+"|/min", "Pauses over 3 s|"+now[2]),
+			withNumbers(eightOClock.AddDate(0, 0, -1), now[0], "Mean heart rate|70|/min", "Pauses over 3 s|0"))
 	}
-	newer, older := at(day, "k", "p", "76", false), at(day.AddDate(0, 0, -1), "k", "p", "73", false)
-	unjudged := at(day, "k", "p", "40", false)
-	unjudged.Shown.Page.Finding = &report.Finding{Unjudged: true}
-	first, _ := describeChange(unjudged, newer)
-	if then, _ := describeChange(older, unjudged); first != "" || then != "" {
-		t.Errorf("an answer that could not be judged: %q, %q", first, then)
+	var got []string
+	for _, n := range newsOf(addChanges(entries)) {
+		whom, _, _ := strings.Cut(n.Title, ",")
+		got = append(got, whom+" "+n.Value+" "+n.Text)
+		must.Contains(t, string(n.Trend), "<polyline")
 	}
-	newer.Change, newer.moved = describeChange(older, newer)
-	newer.Shown.Page.Figures[0].Note = "without 26 % of the beats"
-	if n := newsOf([]entry{unjudged, newer, older}); len(n) != 0 {
-		t.Errorf("the latest answer could not be judged, and the one before is news: %+v", n)
+	must.Equal(t, got, []string{"pauses 25 up from 0", "fast 130 up from 70", "slow 40 down from 70", "faster 150 up from 70"})
+}
+
+func TestAFailedCheckIsNoResultToCompareWith(t *testing.T) {
+	failed := withNumbers(eightOClock.Add(-3*time.Hour), "k")
+	failed.Shown.Page.Badge.Icon = report.IconStop
+	all := addChanges([]entry{withNumbers(eightOClock, "k", "Pauses over 3 s|25"), failed, withNumbers(eightOClock.Add(-6*time.Hour), "k", "Pauses over 3 s|0")})
+	must.Equal(t, all[0].Change, "Pauses over 3 s up from 0 to 25")
+}
+
+// keepSums stores a result of sums about 40 minutes of p-0002, and returns its ID.
+func keepSums(t *testing.T, s *server, spec stat.Spec, sums stat.Sums, to time.Time, alter func(*report.Page)) string {
+	t.Helper()
+	from := to.Add(-40 * time.Minute)
+	sums.Sel = spec.Selection()
+	result, err := stat.Compute(spec, sums)
+	must.OK(t, err)
+	o := report.Output{Result: result, Named: []string{"p-0002"}, Window: report.OutputWindow{From: from, To: to},
+		Coverage: report.Coverage{ExpectedSeconds: 2400, ObservedSeconds: result.ObservedSeconds, RejectedBeats: result.RejectedBeats}}
+	o.AddFinding()
+	page := report.Input{Output: o}.Page()
+	alter(&page)
+	leaf, err := record.Seal("ward/00", fsmtest.Signer("querier/dr-a"), &record.Query{Statistic: string(spec.Statistic), Params: spec.Params(),
+		From: uint64(from.Unix()), To: uint64(to.Unix()), MinCohort: 1, Purpose: "clinical", NotAfter: uint64(to.Add(5 * time.Minute).UnixMilli()),
+		TimeoutMS: 60_000, Coordinator: "server/s1", Pseudonyms: []record.Pseudonym{record.PseudonymOf("ward", "p-0002")}})
+	must.OK(t, err)
+	sealed, err := record.Decode(leaf)
+	must.OK(t, err)
+	id := fmt.Sprintf("%x", sealed.QueryID())
+	asked, err := json.Marshal(map[string]any{"from": from, "to": to, "patients": o.Named})
+	must.OK(t, err)
+	folder := filepath.Dir(outcomeFile(s, id))
+	must.OK(t, os.MkdirAll(folder, 0o700))
+	for name, data := range map[string][]byte{"asked.json": asked, "query.cbor": leaf, "answer.json": testkit.Written(t, outcome.Stored{From: from, To: to, Page: &page}.Encode)} {
+		testkit.Write(t, filepath.Join(folder, name), string(data))
 	}
-	if n := newsOf([]entry{newer, older, at(day, "other", "p", "60", false)}); len(n) != 1 || n[0].Value != "76" || n[0].Text != "up from 73 /min; without 26 % of the beats" || !strings.Contains(string(n[0].Trend), "<polyline") {
-		t.Errorf("news %+v", n)
-	}
+	return id
+}
+
+var steadySums = stat.Sums{Patients: 1, N: 3000, S1: 800 * 3000, S2: 641_000 * 3000, WRR: 1000 * 3000, M: 2999, D2: 2999 * 400, OBS: 2400, Analysable: 8}
+
+func TestResultsShowsNewPausesFirst(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := entered(t, "dr-a")
+		spec, paused := stat.Spec{Statistic: stat.Arrhythmia, Signal: stat.RR, Rhythm: true}, steadySums
+		paused.Pauses = 25
+		keepSums(t, s, spec, steadySums, eightOClock.Add(-time.Hour), func(*report.Page) {})
+		keepSums(t, s, spec, paused, eightOClock, func(*report.Page) {})
+		must.Lacks(t, b.page("/answers"), "as before")
+		b.shows("/answers", `What changed p-0002, 40 min up to today 08:00: Pauses over 3 s 25 up from 0.*Pauses over 3 s up from 0 to 25`)
+	})
+}
+
+func TestAResultOfAnEarlierReleaseIsHeadedByItsStatistic(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := entered(t, "dr-a")
+		id := keepSums(t, s, stat.Spec{Statistic: stat.Variance, Signal: stat.RR}, steadySums, eightOClock, func(p *report.Page) { p.Title = "Heart rhythm, 40 minutes" })
+		b.mustSay("<h1>RR variance, 40 minutes</h1>", "/answers/"+id, "/answers/"+id+"/report.html")
+	})
 }
 
 // TestTheOrderOfWindows checks that results are compared in window order, not in query order.
@@ -74,10 +180,10 @@ func TestTheOrderOfWindows(t *testing.T) {
 	first := about(four, four.Add(time.Hour), "95.8")                      // 02:00 to 04:00
 	second := about(four.Add(-2*time.Hour), four.Add(61*time.Minute), "0") // 00:00 to 02:00
 	entries := addChanges([]entry{second, first})
-	if entries[0].Change != "" || entries[1].Change != "up from 0 /min" {
+	if entries[0].Change != "" || entries[1].Change != "Mean heart rate up from 0 to 95.8 /min" {
 		t.Errorf("changes %q and %q, want none and a rise", entries[0].Change, entries[1].Change)
 	}
-	if n := newsOf(entries); len(n) != 1 || n[0].Value != "95.8" || n[0].Text != "up from 0 /min" {
+	if n := newsOf(entries); len(n) != 1 || n[0].Value != "95.8" || n[0].Text != "up from 0" {
 		t.Errorf("news %+v", n)
 	}
 }
