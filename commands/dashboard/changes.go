@@ -3,6 +3,7 @@ package dashboard
 import (
 	"cmp"
 	"html/template"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -55,8 +56,16 @@ type change struct{ was, is report.Number }
 // isWorse reports whether the figure has left the range that needs no look, or moved further from it.
 func (c change) isWorse() bool { return c.is.Excess > c.was.Excess }
 
+// rank is that of the figure if it needs or needed a look. All other changes rank equally, and last.
+func (c change) rank() int {
+	if c.is.Excess > 0 || c.was.Excess > 0 {
+		return c.is.Rank
+	}
+	return math.MaxInt
+}
+
 func gravestFirst(a, b change) int {
-	return cmp.Or(trueFirst(a.isWorse(), b.isWorse()), cmp.Compare(a.is.Rank, b.is.Rank))
+	return cmp.Or(trueFirst(a.isWorse(), b.isWorse()), cmp.Compare(a.rank(), b.rank()))
 }
 
 // origin says where the figure has come from.

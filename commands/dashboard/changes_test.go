@@ -47,9 +47,11 @@ func TestAComparisonCoversEveryFigure(t *testing.T) {
 		then, now []string
 		want      string
 	}{
-		"equal":       {[]string{rate, pauses}, []string{rate, pauses}, "as before"},
-		"second":      {[]string{rate, pauses}, []string{rate, "Pauses over 3 s|25|in 35 min"}, "Pauses over 3 s up from 0 to 25"},
-		"in a row":    {[]string{rate, "+RMSSD, ms|20"}, []string{rate, "+RMSSD (without 12 % of the beats), ms|31"}, "RMSSD up from 20 to 31 ms"},
+		"equal":  {[]string{rate, pauses}, []string{rate, pauses}, "as before"},
+		"second": {[]string{rate, pauses}, []string{rate, "Pauses over 3 s|25|in 35 min"}, "Pauses over 3 s up from 0 to 25"},
+		"in a row": {[]string{rate, "+RMSSD, ms|20", "+Rejected, % of the beats|0.3"}, []string{rate, "+RMSSD (without 12 % of the beats), ms|31"},
+			"Rejected up from 0.3 to 12 % of the beats; RMSSD up from 20 to 31 ms"},
+		"asked first": {[]string{"SDNN|40", rate}, []string{"SDNN|20", "Mean heart rate|71"}, "SDNN down from 40 to 20; Mean heart rate up from 70 to 71"},
 		"with a time": {[]string{"RR variance|6\u202f029|ms², 1 h"}, []string{"RR variance|900|ms², 1 h"}, "RR variance down from 6\u202f029 to 900 ms²"},
 		"a bound":     {[]string{rate, "+Longest interval, ms|at least 980"}, []string{rate, "+Longest interval, ms|at least 1\u202f500"}, "Longest interval up from at least 980 to at least 1\u202f500 ms"},
 		"other hour":  {[]string{"Slowest hour, from 04:00|50|/min"}, []string{"Slowest hour, from 05:00|52|/min"}, "Slowest hour up from 50 to 52 /min"},

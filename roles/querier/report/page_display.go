@@ -12,7 +12,7 @@ const footnoteMark = "*"
 
 // These match the texts of stored pages, as every release has written them.
 var (
-	rejectedNote   = regexp.MustCompile(`without \d+ % of the beats`)
+	rejectedNote   = regexp.MustCompile(`without (\d+) % of the beats`)
 	missingGateway = regexp.MustCompile(`^Gateway (\S+) is missing$`)
 	flagAdvice     = regexp.MustCompile(`; --stat course .* grants it| statnet query --.*| To save one, run the query with --receipt FILE\.`)
 	storedReceipt  = regexp.MustCompile(`([0-9a-f]{16})[0-9a-f]{48}[/\\]receipt\.tar$`)
@@ -94,6 +94,12 @@ func (r Page) Numbers() (out []Number) {
 		}
 		all = append(all, Figure{Name: name, Value: strings.Join(row.Cells, " "), Unit: unit})
 	}
+	for _, f := range all { // a page on which notes give this share has no row for it
+		if share := rejectedNote.FindStringSubmatch(f.Name + f.Note); share != nil {
+			all = append(all, Figure{Name: rejectedName, Value: share[1], Unit: "% of the beats"})
+			break
+		}
+	}
 	lead := slices.IndexFunc(all, isOfAllIntervals)
 	if lead > 0 {
 		all = slices.Concat(all[lead:lead+1], all[:lead], all[lead+1:])
@@ -101,7 +107,7 @@ func (r Page) Numbers() (out []Number) {
 	for _, f := range all {
 		n, ok := parseNumber(f)
 		if lead > 0 {
-			n.Name = acceptedNames.Replace(n.Name)
+			n.Name = strings.ReplaceAll(acceptedNames.Replace(n.Name), ",", "") // it may stand in a list
 		}
 		if ok && !slices.ContainsFunc(out, func(o Number) bool { return o.Key == n.Key }) {
 			out = append(out, n)
