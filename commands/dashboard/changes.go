@@ -245,7 +245,7 @@ func newsOfQuery(e *entry, older []*entry) news {
 	if e.isCourse() && (c.hasNewSign || f.X > n.gravest.was.X) { // a trend's events rank with the gravest figure
 		n.gravest = change{is: report.Number{Excess: 1}}
 	}
-	n.Title, n.Value, n.Unit = e.Whom+", "+e.Window()+": "+f.Name, f.Value, f.Unit
+	n.Title, n.Value, n.Unit = f.Name+": "+e.Whom+", "+e.Window(), f.Value, f.Unit
 	n.Text, n.Look, n.Trend = strings.Join(append(parts, c.remarks...), "; "), e.Look(), trendOf(f, e, older)
 	return n
 }

@@ -106,7 +106,7 @@ func TestWhatChangedHasEveryChangeForTheWorseFirst(t *testing.T) {
 	}
 	var got []string
 	for _, n := range newsOf(addChanges(entries)) {
-		whom, _, _ := strings.Cut(n.Title, ",")
+		whom := n.Title[strings.Index(n.Title, ": ")+2 : strings.Index(n.Title, ",")]
 		got = append(got, whom+" "+n.Value+" "+n.Text)
 		must.Contains(t, string(n.Trend), "<polyline")
 	}
@@ -159,7 +159,7 @@ func TestResultsShowsNewPausesFirst(t *testing.T) {
 		keepSums(t, s, spec, steadySums, eightOClock.Add(-time.Hour), func(*report.Page) {})
 		keepSums(t, s, spec, paused, eightOClock, func(*report.Page) {})
 		must.Lacks(t, b.page("/answers"), "as before")
-		b.shows("/answers", `What changed p-0002, 40 min up to today 08:00: Pauses over 3 s 25 up from 0.*Pauses over 3 s up from 0 to 25`)
+		b.shows("/answers", `What changed Pauses over 3 s: p-0002, 40 min up to today 08:00 25 up from 0.*Pauses over 3 s up from 0 to 25`)
 	})
 }
 
