@@ -120,8 +120,8 @@ func TestAFailedCheckIsNoResultToCompareWith(t *testing.T) {
 	must.Equal(t, all[0].Change, "Pauses over 3 s up from 0 to 25")
 }
 
-// keepSums stores a result of sums about 40 minutes of p-0002, and returns its ID.
-func keepSums(t *testing.T, s *server, spec stat.Spec, sums stat.Sums, to time.Time, alter func(*report.Page)) string {
+// keepSums stores a result of sums about 40 minutes of p-0002.
+func keepSums(t *testing.T, s *server, spec stat.Spec, sums stat.Sums, to time.Time) {
 	t.Helper()
 	from := to.Add(-40 * time.Minute)
 	sums.Sel = spec.Selection()
@@ -131,7 +131,6 @@ func keepSums(t *testing.T, s *server, spec stat.Spec, sums stat.Sums, to time.T
 		Coverage: report.Coverage{ExpectedSeconds: 2400, ObservedSeconds: result.ObservedSeconds, RejectedBeats: result.RejectedBeats}}
 	o.AddFinding()
 	page := report.Input{Output: o}.Page()
-	alter(&page)
 	leaf, err := record.Seal("ward/00", fsmtest.Signer("querier/dr-a"), &record.Query{Statistic: string(spec.Statistic), Params: spec.Params(),
 		From: uint64(from.Unix()), To: uint64(to.Unix()), MinCohort: 1, Purpose: "clinical", NotAfter: uint64(to.Add(5 * time.Minute).UnixMilli()),
 		TimeoutMS: 60_000, Coordinator: "server/s1", Pseudonyms: []record.Pseudonym{record.PseudonymOf("ward", "p-0002")}})
@@ -146,7 +145,6 @@ func keepSums(t *testing.T, s *server, spec stat.Spec, sums stat.Sums, to time.T
 	for name, data := range map[string][]byte{"asked.json": asked, "query.cbor": leaf, "answer.json": testkit.Written(t, outcome.Stored{From: from, To: to, Page: &page}.Encode)} {
 		testkit.Write(t, filepath.Join(folder, name), string(data))
 	}
-	return id
 }
 
 var steadySums = stat.Sums{Patients: 1, N: 3000, S1: 800 * 3000, S2: 641_000 * 3000, WRR: 1000 * 3000, M: 2999, D2: 2999 * 400, OBS: 2400, Analysable: 8}
@@ -156,18 +154,10 @@ func TestResultsShowsNewPausesFirst(t *testing.T) {
 		s, b := entered(t, "dr-a")
 		spec, paused := stat.Spec{Statistic: stat.Arrhythmia, Signal: stat.RR, Rhythm: true}, steadySums
 		paused.Pauses = 25
-		keepSums(t, s, spec, steadySums, eightOClock.Add(-time.Hour), func(*report.Page) {})
-		keepSums(t, s, spec, paused, eightOClock, func(*report.Page) {})
+		keepSums(t, s, spec, steadySums, eightOClock.Add(-time.Hour))
+		keepSums(t, s, spec, paused, eightOClock)
 		must.Lacks(t, b.page("/answers"), "as before")
 		b.shows("/answers", `What changed Pauses over 3 s: p-0002, 40 min up to today 08:00 25 up from 0.*Pauses over 3 s up from 0 to 25`)
-	})
-}
-
-func TestAResultOfAnEarlierReleaseIsHeadedByItsStatistic(t *testing.T) {
-	testkit.At(t, eightOClock, func(t *testing.T) {
-		s, b := entered(t, "dr-a")
-		id := keepSums(t, s, stat.Spec{Statistic: stat.Variance, Signal: stat.RR}, steadySums, eightOClock, func(p *report.Page) { p.Title = "Heart rhythm, 40 minutes" })
-		b.mustSay("<h1>RR variance, 40 minutes</h1>", "/answers/"+id, "/answers/"+id+"/report.html")
 	})
 }
 

@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
-
-	"statnet/stat"
 )
 
 // RepairText corrects the broken text of pages that 0.3 and earlier stored: "22 , 161 min" and "fewer than 1 patients".
@@ -18,13 +16,6 @@ func RepairText(r *Page) {
 		if length, broken := strings.CutPrefix(f.Unit, ", "); broken {
 			r.Figures[i].Unit = "in " + length
 		}
-	}
-}
-
-// RepairTitle names the statistic in the title of a page that 0.11 or earlier stored.
-func RepairTitle(r *Page, spec stat.Spec) {
-	if rest, ok := strings.CutPrefix(r.Title, rhythmHeading); ok && spec.Statistic != "" {
-		r.Title = headingOf(spec.Statistic, spec.Signal) + rest
 	}
 }
 

@@ -28,7 +28,10 @@ type Input struct {
 
 // title returns the heading of every document.
 func (in Input) title() string {
-	title := headingOf(in.Output.Statistic, in.Output.Signal)
+	title := NameOf(in.Output.Statistic, in.Output.Signal)
+	if in.Output.Statistic == stat.Course {
+		title = "Heart rhythm"
+	}
 	switch {
 	case len(in.Output.Named) > 0:
 	case in.Output.Cohort == "all":
@@ -40,16 +43,6 @@ func (in Input) title() string {
 		return title
 	}
 	return title + ", " + formatLength(in.Output.Window.Length())
-}
-
-// rhythmHeading begins the title of a trend. Releases up to 0.11 gave it to every result.
-const rhythmHeading = "Heart rhythm"
-
-func headingOf(statistic stat.Statistic, signal stat.Signal) string {
-	if statistic == stat.Course {
-		return rhythmHeading
-	}
-	return NameOf(statistic, signal)
 }
 
 // WriteHTML writes the result as a self-contained HTML file.
