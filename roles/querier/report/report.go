@@ -11,7 +11,11 @@
 // writes them patient by patient; see [Course].
 package report
 
-import "io"
+import (
+	"io"
+
+	"statnet/stat"
+)
 
 // Input is a result together with the facts about its query that documents state.
 type Input struct {
@@ -24,7 +28,10 @@ type Input struct {
 
 // title returns the heading of every document.
 func (in Input) title() string {
-	title := "Heart rhythm"
+	title := NameOf(in.Output.Statistic, in.Output.Signal)
+	if in.Output.Statistic == stat.Course {
+		title = "Heart rhythm"
+	}
 	switch {
 	case len(in.Output.Named) > 0:
 	case in.Output.Cohort == "all":
