@@ -3,14 +3,17 @@ package dashboard
 import (
 	"cmp"
 	"html/template"
+	"maps"
 	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"statnet/chain/record"
+	"statnet/commands/dashboard/web"
 	"statnet/roles/querier/report"
 	"statnet/roles/querier/report/chart"
+	"statnet/stat"
 )
 
 // addChanges sets the Change of each entry, relative to the same query's previous window.
@@ -90,7 +93,7 @@ type comparison struct {
 	changes    []change // gravest first
 	uncompared []string // the figures that only one of them has
 	remarks    []string
-	hasNewSign bool // a trend has new AF
+	hasNewSign bool // a trend has new AF, or a graver event than before
 }
 
 // compareResults compares every figure of two results. If they cannot be compared, ok is false, and
@@ -111,7 +114,9 @@ func compareResults(before, after entry) (c comparison, ok bool) {
 		}
 		c.uncompared = []string{"the other figures, because this result could not be judged"}
 	}
-	c.remarks, c.hasNewSign = describeNewAF(before.af, after.af)
+	events := describeGraverEvents(before.leading, after.leading)
+	aboutAF, hasNewAF := describeNewAF(before.af, after.af)
+	c.remarks, c.hasNewSign = append(events, aboutAF...), hasNewAF || events != nil
 	c.remarks = append(c.remarks, describeLimits(before, after)...)
 	return c, true
 }
@@ -134,6 +139,33 @@ func (c *comparison) compareNumbers(before, after []report.Number) {
 		c.uncompared = append(c.uncompared, was.Name)
 	}
 	slices.SortStableFunc(c.changes, gravestFirst)
+}
+
+// leadingEvents holds the most urgent event of those patients of a trend who have an urgent one.
+type leadingEvents map[string]stat.Event
+
+func leadingEventsOf(courses report.Courses) leadingEvents {
+	out := leadingEvents{}
+	for _, c := range courses {
+		if e := c.Finding.Leading(); e != nil && e.Urgent() {
+			out[c.Summary.Patient] = *e
+		}
+	}
+	return out
+}
+
+// describeGraverEvents names the urgent events that are graver than any that their patient had
+// before, gravest first. The count of patients with a finding need not show them.
+func describeGraverEvents(before, after leadingEvents) (out []string) {
+	byRank := func(a, b string) int {
+		return cmp.Or(cmp.Compare(after[a].Rank(), after[b].Rank()), web.CompareNatural(a, b))
+	}
+	for _, id := range slices.SortedFunc(maps.Keys(after), byRank) {
+		if was, had := before[id]; !had || after[id].Rank() < was.Rank() {
+			out = append(out, "now in "+id+": "+after[id].Name())
+		}
+	}
+	return out
 }
 
 // describeLimits says what weakens a comparison: poor or missing data, and windows that overlap.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"statnet/chain/record"
+	"statnet/ecg/event"
 	"statnet/roles/querier/outcome"
 	"statnet/roles/querier/report"
 	"statnet/stat"
@@ -159,6 +160,36 @@ func TestResultsShowsNewPausesFirst(t *testing.T) {
 		must.Lacks(t, b.page("/answers"), "as before")
 		b.shows("/answers", `What changed Pauses over 3 s: p-0002, 40 min up to today 08:00 25 up from 0.*Pauses over 3 s up from 0 to 25`)
 	})
+}
+
+func TestResultsComparesTheRowsOfTheTable(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := entered(t, "dr-a")
+		spec, varied := stat.Spec{Statistic: stat.Arrhythmia, Signal: stat.RR, Rhythm: true}, steadySums
+		varied.NN50 = 300
+		keepSums(t, s, spec, steadySums, eightOClock.Add(-time.Hour))
+		keepSums(t, s, spec, varied, eightOClock)
+		b.shows("/answers", "pNN50 up from 0.0 to 10.0 %")
+	})
+}
+
+func TestATrendWithAGraverEventHasChanged(t *testing.T) {
+	pause, asystole := episode{event.Pause, -10 * time.Hour, 4 * time.Second, 0}, episode{event.Asystole, -10 * time.Hour, 19 * time.Second, 0}
+	for _, tt := range []struct {
+		then, now episode
+		want      bool
+	}{{pause, asystole, true}, {pause, pause, false}, {asystole, pause, false}} {
+		testkit.At(t, eightOClock, func(t *testing.T) {
+			s, b := entered(t, "dr-a")
+			keepEpisodes(t, s, tt.then)
+			time.Sleep(24 * time.Hour)
+			tt.now.at += 24 * time.Hour
+			keepEpisodes(t, s, tt.now)
+			b.shows("/answers", "as many patients with a finding")
+			must.ContainsIf(t, b.page("/answers"), "What changed", tt.want)
+			must.ContainsIf(t, b.page("/answers"), "now in p-0001: Asystole", tt.want)
+		})
+	}
 }
 
 // TestTheOrderOfWindows checks that results are compared in window order, not in query order.

@@ -33,6 +33,7 @@ type results struct {
 type summary struct {
 	outcome.Stored
 	af       afByPatient
+	leading  leadingEvents
 	covered  coverage
 	urgent   bool           // see hasUrgent
 	headline report.Finding // see headlineOf
@@ -119,7 +120,7 @@ func (c *results) load(q *querier.Querier, k querier.StoredQuery, decode func(*q
 		c.summaries = map[record.Hash]*summary{}
 	}
 	courses := s.Courses.Summaries()
-	c.summaries[k.ID] = &summary{From: s.From, To: s.To, Why: s.Why, Page: listedPage(s), af: afOf(courses),
+	c.summaries[k.ID] = &summary{From: s.From, To: s.To, Why: s.Why, Page: listedPage(s), af: afOf(courses), leading: leadingEventsOf(s.Courses),
 		covered: coverageOf(courses, entry{StoredQuery: k}.window()), urgent: hasUrgent(s.Courses), headline: headlineOf(s.Courses), file: file, damage: err}
 	return &openResult{Stored: s, id: k.ID}, err
 }
@@ -155,7 +156,7 @@ func listedPage(s outcome.Stored) *report.Page {
 	if p == nil {
 		return nil
 	}
-	out := &report.Page{Whom: p.Whom, Partial: p.Partial, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures, Caution: p.Caution, IsOfStudy: p.IsOfStudy}
+	out := &report.Page{Whom: p.Whom, Partial: p.Partial, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures, Table: p.Table, Caution: p.Caution, IsOfStudy: p.IsOfStudy}
 	if s.Courses == nil {
 		return out
 	}
@@ -165,7 +166,7 @@ func listedPage(s outcome.Stored) *report.Page {
 			look++
 		}
 	}
-	out.Whom, out.Finding = cli.Count(len(s.Courses), "patient"), nil
+	out.Whom, out.Finding, out.Table = cli.Count(len(s.Courses), "patient"), nil, report.Table{}
 	out.Figures = []report.Figure{{Name: "Patients with a finding", Value: fmt.Sprint(look), Unit: fmt.Sprintf("of %d", len(s.Courses))}}
 	return out
 }

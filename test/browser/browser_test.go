@@ -291,7 +291,7 @@ func TestDashboard(t *testing.T) {
 	}
 	b.open("/answers")
 	changes := get(b, "changes", chromedp.Evaluate[[]string](`[...document.querySelectorAll("td[data-l=Change]")].map(c => c.textContent)`))
-	if changes[0] != "" || !regexp.MustCompile("^(as before|up from|down from)").MatchString(changes[1]) {
+	if changes[0] != "" || !regexp.MustCompile("as before|up from|down from").MatchString(changes[1]) {
 		t.Errorf("changes, newest query first: %q", changes)
 	}
 	b.look("hours")
