@@ -21,7 +21,7 @@ import (
 // Stored is the outcome of a query as it was presented. It is stored with the query, so that a
 // result can be read, compared and exported without a network. Its JSON keys must not change.
 type Stored struct {
-	From  time.Time       `json:"from"` // as requested; a series stores the window of all its hours
+	From  time.Time       `json:"from"` // as requested; a joined result stores the window of all its parts
 	To    time.Time       `json:"to"`
 	Page  *report.Page    `json:"page,omitempty"` // the result, or the page about a failed verification
 	Sheet []byte          `json:"csv,omitempty"`

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"statnet/chain/record"
 	"statnet/internal/cli"
@@ -25,7 +26,9 @@ func Run(ctx context.Context, q *querier.Querier, request querier.Request) (*que
 // Fetch is [querier.Querier.Fetch]. It also stores the outcome for [Load], and words an error.
 func Fetch(ctx context.Context, q *querier.Querier, k querier.StoredQuery, again querier.Request) (*querier.Result, error) {
 	result, err := q.Fetch(ctx, k, again)
-	store(q, querier.Request{Cohort: k.Record.Cohort, From: k.From, To: k.To}, result, err)
+	if !k.IsPart { // the list has the joined result, which that of a part must not replace
+		store(q, querier.Request{Cohort: k.Record.Cohort, From: k.From, To: k.To}, result, err)
+	}
 	return result, explain.Error(err)
 }
 
@@ -43,6 +46,9 @@ func store(q *querier.Querier, request querier.Request, result *querier.Result, 
 	case result != nil:
 		id = result.Query.ID
 		s, err = render(q, result)
+		if result.Parts > 0 {
+			request.From, request.To = time.Unix(result.Window.From, 0), time.Unix(result.Window.To, 0)
+		}
 	case id == (record.Hash{}):
 		return
 	case class == failure.Unverified:
@@ -64,7 +70,7 @@ func store(q *querier.Querier, request querier.Request, result *querier.Result, 
 
 func render(q *querier.Querier, result *querier.Result) (s Stored, err error) {
 	in := q.ReportInput(result)
-	if result.Hours == 0 { // a series has one receipt for each hour
+	if result.Parts == 0 { // otherwise each part has its own
 		in.Output.Verification.Receipt = q.ReceiptOf(result.Query.ID)
 	}
 	s.Page, s.Courses = new(in.Page()), report.CoursesOf(result.Result)

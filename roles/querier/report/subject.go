@@ -48,10 +48,13 @@ func (o Output) hasUnrecorded() bool {
 	return o.Patients.Count < uint64(o.Eligible)
 }
 
-// countedIn qualifies the number of patients of a series, which is the largest of any hour.
+// countedIn qualifies the number of patients of a joined result, which is the largest of any part.
 func (o Output) countedIn() string {
 	if o.Statistic == stat.Series {
 		return " in the fullest hour"
+	}
+	if o.JoinedFrom != "" {
+		return " on the fullest day"
 	}
 	return ""
 }
