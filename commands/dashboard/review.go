@@ -16,19 +16,26 @@ import (
 type review struct {
 	stat.Event
 	History []*reading // newest first
-	Current *reading   // the newest one, if it was made with all of the event in view; else nil
+	Current *reading   // the newest one that was made with all of the event in view; see [reviewOf]
 	Held    bool       // it stands for unlisted events of its kind, so no verdict moves it down
 
 	isShortRun bool // see [patient.isShortRun]
 }
 
-// reviewOf finds the readings of an event among those of its patient, which come newest first.
+// reviewOf finds the readings of an event among those of its patient, which come newest first. A
+// reading of a part, as in an hour of ECG, does not replace that of the whole. If it contradicts
+// any verdict but "confirmed", none is in force, because the event may be true after all.
 func reviewOf(e stat.Event, read []*reading) review {
 	v := review{Event: e}
+	isContradicted := false
 	for _, r := range read {
 		concerns, covers := r.match(e)
-		if covers && len(v.History) == 0 {
-			v.Current = r
+		if covers && v.Current == nil && !isContradicted {
+			differs := func(part *reading) bool { return part.Verdict != r.Verdict }
+			isContradicted = r.Verdict != confirmed && slices.ContainsFunc(v.History, differs)
+			if !isContradicted {
+				v.Current = r
+			}
 		}
 		if concerns {
 			v.History = append(v.History, r)
