@@ -57,9 +57,9 @@ func (d day) Age() string {
 	return "data until " + web.FormatDayTime(d.To(), now) + ", " + event.FormatDuration(age) + " ago"
 }
 
-// Home returns the address of the list of its patients.
+// Home returns the address of the list of its patients, or of Today if it has only one.
 func (d day) Home() string {
-	if d.Of == "" {
+	if d.Of == "" || len(d.covered) == 1 {
 		return "/"
 	}
 	return "/answers/" + d.ID

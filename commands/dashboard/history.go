@@ -94,9 +94,11 @@ type selection struct {
 	named  record.Hash // this query, and the entries before it, with which it is compared
 
 	// Of the queries before since, Today needs one course, which shows that a gap follows the doctor's first trend. It
-	// also needs a whole day of each present patient, which may be her newest, or the one with which that is compared.
+	// also needs a whole day of each present patient, which may be her newest, or the one with which that is compared,
+	// and the courses that were queried during that day, which may have events that it lacks.
 	hasCourse bool
 	lacksDay  map[string]bool // by patient
+	dayBegan  time.Time       // the earliest of those days
 }
 
 // newSelection returns the selection for a page that shows at most depth entries, or the query with an id.
@@ -105,6 +107,7 @@ func newSelection(all []*heading, patients []string, depth int, id string) *sele
 	if len(all) > 0 {
 		c.since = all[0].asked.Add(-recentSpan)
 	}
+	c.dayBegan = c.since
 	for _, p := range patients {
 		c.lacksDay[p] = true
 	}
@@ -116,7 +119,7 @@ func (c *selection) wants(h *heading) bool {
 	switch {
 	case c.listed > 0, h.weekly, h.id == c.named, !h.asked.Before(c.since):
 		return true
-	case h.isCourse && !c.hasCourse:
+	case h.isCourse && !c.hasCourse, h.isCourse && h.asked.After(c.dayBegan):
 		return true
 	}
 	return slices.ContainsFunc(h.patients, func(p string) bool { return c.lacksDay[p] })
@@ -136,8 +139,12 @@ func (c *selection) count(e entry) {
 		return
 	}
 	for p, covered := range e.covered {
-		if len(covered) > 0 {
-			delete(c.lacksDay, p)
+		if len(covered) == 0 || !c.lacksDay[p] {
+			continue
+		}
+		delete(c.lacksDay, p)
+		if e.begin().Before(c.dayBegan) {
+			c.dayBegan = e.begin()
 		}
 	}
 }

@@ -65,23 +65,25 @@ func (f failedQuery) outdates(r row) bool {
 }
 
 // markOutdated says so if the patient's last query has failed, or her result lacks a part of the page's window.
-// An outdated row keeps a finding, but no longer counts as nothing new.
 func (r *row) markOutdated(failures []failedQuery, wanted span) {
 	switch i := slices.IndexFunc(failures, func(f failedQuery) bool { return f.outdates(*r) }); {
 	case i >= 0:
-		r.Outdated, wanted = failures[i].why, failures[i].window
+		r.outdate(failures[i].why, failures[i].window)
 	case r.day == nil:
-		r.Outdated = "No query has included this patient yet. Repeat the query."
+		r.outdate("No query has included this patient yet. Repeat the query.", wanted)
 	case r.day.window().to < wanted.to, r.day.window().isShorterThan(wanted):
-		r.Outdated = "The last query did not include this patient. Repeat the query."
-	default:
-		return
+		r.outdate("The last query did not include this patient. Repeat the query.", wanted)
 	}
+}
+
+// outdate says why a row does not show the wanted window. It keeps a finding, but no longer counts as nothing new.
+func (r *row) outdate(why string, wanted span) {
+	r.Outdated = why
 	if r.day == nil || r.group == lookFirst {
 		return
 	}
 	known, unknown := "Before that: ", "Nothing is known since "+web.FormatDateTime(r.day.To(), time.Now())
-	if r.day.window().to >= wanted.to {
+	if has := r.day.window(); has.to >= wanted.to && has.from > wanted.from {
 		known, unknown = "Since then: ", "Nothing is known before "+web.FormatDateTime(r.day.From(), time.Now())
 	}
 	if r.isConfirmed {

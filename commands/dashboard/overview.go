@@ -15,7 +15,6 @@ type overview struct {
 	*day             // of the window that most rows share
 	Results   []part // those from which the rows come
 	Rows      []row  // by urgency
-	Later     []row  // see [workspace.laterFindings]
 	Departed  []departure
 	Uncovered []string // see [describeUncovered]
 }
@@ -46,8 +45,8 @@ func (d *workspace) loadToday(entries []entry, patients []string) (o overview, e
 		since = time.Unix(from.window.from, 0)
 	}
 	departed := d.findDepartures(entries, since)
-	d.results.makeRoom(from.count(entries) + d.countStripSources(from, entries) + 2*len(departed)) // a departure may have two rows
 	rows := rowLoader{workspace: d, entries: entries, days: map[*entry]*day{}}
+	defer func() { d.results.makeRoom(len(rows.days)) }()
 	rows.loadDepartures(departed)
 	if len(from.byPatient) == 0 {
 		return overview{Departed: departed}, nil
@@ -69,13 +68,22 @@ func (d *workspace) loadToday(entries []entry, patients []string) (o overview, e
 	if len(o.Results) == 1 && !o.hasOutdatedRows() {
 		o = overviewOf(o.day) // its other patients leave the page with the next query, and not before
 	}
-	for i, r := range o.Rows {
-		o.Rows[i].Returned = d.describeReturn(r.Patient, since)
-		rows.keepStrips(&o.Rows[i])
+	period, isReadable := o.window(), true
+	if period.length() < wholeDay { // the next hour that is queried must not hide this one
+		period.from = o.To().Add(-24 * time.Hour).Unix()
+	}
+	for i := range o.Rows {
+		r := &o.Rows[i]
+		r.Returned = d.describeReturn(r.Patient, since)
+		rows.keepStrips(r)
+		if r.day != nil {
+			isReadable = rows.findOthers(r, period) && isReadable
+			r.rankByOthers()
+		}
 	}
 	slices.SortStableFunc(o.Rows, byUrgency)
-	if o.Later, err = d.laterFindings(o.Rows, entries); err != nil {
-		o.Trouble = append(o.Trouble, "A later trend with an urgent finding cannot be read. Repeat the query.")
+	if !isReadable {
+		o.Trouble = append(o.Trouble, "Another result, which may have an urgent finding, cannot be read. Repeat the query.")
 	}
 	o.Departed = departed
 	o.Uncovered = describeUncovered(o, entries, d.admissionsOf)
@@ -89,8 +97,8 @@ type rowLoader struct {
 	days      map[*entry]*day
 }
 
-// choose returns a patient's row for the page Today. If her gateway gave nothing for her source, an earlier
-// finding that the doctor has not reviewed stays.
+// choose returns a patient's row for the page Today. If her gateway gave nothing for her source, the row comes
+// from an earlier result that has some of the page's window, or a finding that the doctor has not reviewed.
 func (l rowLoader) choose(from sources, patient string) (row, error) {
 	if from.byPatient[patient] == nil {
 		return emptyRow(patient, l.workspace.knownNames().Of(patient)), nil
@@ -101,15 +109,16 @@ func (l rowLoader) choose(from sources, patient string) (row, error) {
 		return newest, err
 	}
 	earlier, err := l.load(answered, patient)
-	if err != nil || earlier.group != lookFirst {
+	if err != nil || earlier.group != lookFirst && answered.window().to <= from.window.from {
 		return newest, err
 	}
-	earlier.Outdated = joinSentences("The last query brought no result", newest.Text)
+	earlier.outdate(joinSentences("The last query brought no result", newest.Text), newest.day.window())
 	return earlier, nil
 }
 
 func (l rowLoader) load(e *entry, patient string) (r row, err error) {
 	if l.days[e] == nil {
+		l.workspace.results.growRoom(len(l.days) + 1)
 		if l.days[e], err = l.workspace.loadDay(*e, l.entries); err != nil {
 			return r, err
 		}
@@ -120,6 +129,13 @@ func (l rowLoader) load(e *entry, patient string) (r row, err error) {
 		return r, fmt.Errorf("the stored result %s has changed; reload the page", e.ID[:16])
 	}
 	return rows[i], nil
+}
+
+// growRoom is [results.makeRoom] while the page Today is still loading, and may need more.
+func (c *results) growRoom(forToday int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.forToday = max(c.forToday, forToday)
 }
 
 // add adds a row to a list with the given window.
@@ -154,11 +170,7 @@ func indexOfRow(rows []row, patient string) int {
 func (o overview) Heading() string {
 	var count [nothingNew + 1]int
 	for _, r := range o.Rows {
-		if indexOfRow(o.Later, r.Patient) >= 0 {
-			count[lookFirst]++
-		} else {
-			count[r.group]++
-		}
+		count[r.group]++
 	}
 	all := cli.Count(len(o.Rows), "patient")
 	switch {

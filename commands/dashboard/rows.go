@@ -30,7 +30,7 @@ type row struct {
 	group          int
 	isConfirmed    bool                 // see [patient.hasConfirmed]
 	open, standing report.CourseFinding // the brief forms of those of [patient]
-	urgentUntil    time.Time            // when the last urgent event of open ends; zero if it has none
+	events         []rowEvent           // most urgent first
 	history        []reading            // hers, from which the row was drawn
 
 	// Each page sets these in its own copy.
@@ -41,7 +41,9 @@ type row struct {
 	Outdated  string // see [row.markOutdated]
 	Returned  string // see [workspace.describeReturn]
 
-	keptStrips []stat.ECG // see [rowLoader.keepStrips]
+	keptStrips   []stat.ECG    // see [rowLoader.keepStrips]
+	Others       []otherResult // see [rowLoader.findOthers]; most urgent first
+	IsLedByOther bool          // Head is about the first of Others
 
 	// These are set if the row has another window than its page.
 	OwnWindow string
@@ -52,14 +54,6 @@ type row struct {
 func emptyRow(id string, who names.Person) row {
 	p := patient{Person: who, Patient: id, To: time.Now()}
 	return row{Person: who, Patient: id, Title: p.Title(), About: p.About(), Head: "No result", group: unjudged}
-}
-
-// until returns the end of the row's window, or the zero time if it has none.
-func (r row) until() time.Time {
-	if r.day == nil {
-		return time.Time{}
-	}
-	return r.day.To()
 }
 
 // rowHeights holds the height of a row's chart in each group.
@@ -78,14 +72,23 @@ func (d day) drawRow(i int) row {
 	if len(p.FiveMinutes) > 0 {
 		r.Range, r.Recorded = p.Range(), p.Recorded()
 	}
-	for _, e := range p.Open.Events {
-		urgent := e.Urgent() || p.Open.Ended != nil && e == *p.Open.Ended
-		if urgent && e.To.After(r.urgentUntil) {
-			r.urgentUntil = e.To
-		}
-	}
+	r.events = p.rowEvents()
 	r.ECG = p.leadingThumbnail(d.ID)
 	return r
+}
+
+// rowEvents returns the patient's events that need a look, most urgent first.
+func (p patient) rowEvents() (events []rowEvent) {
+	runs := stat.PauseRuns(p.Open.Events)
+	for _, f := range p.Found {
+		for _, v := range f.Events {
+			beginsRun := slices.ContainsFunc(runs, func(run stat.PauseRun) bool { return run.From.Equal(v.From) })
+			ends := p.Open.Ended != nil && *p.Open.Ended == v.Event
+			events = append(events, rowEvent{v.Event, v.verdict(), !f.settles(v), ends || beginsRun || p.isDangerous(v.Event)})
+		}
+	}
+	slices.SortStableFunc(events, func(a, b rowEvent) int { return stat.ByUrgency(a.Event, b.Event) })
+	return events
 }
 
 // leadingThumbnail draws the ECG of the most urgent new event of a result, or returns "".
@@ -98,8 +101,30 @@ func (p patient) leadingThumbnail(resultID string) template.HTML {
 
 // byUrgency orders patients by what is new, then by what is known or read, then by what was dismissed, then by name.
 func byUrgency(a, b row) int {
-	return cmp.Or(a.open.Compare(b.open), a.standing.Compare(b.standing), a.Finding.Compare(b.Finding),
-		strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), web.CompareNatural(a.Patient, b.Patient))
+	return cmp.Or(a.open.Compare(b.open), a.standing.Compare(b.standing), a.Finding.Compare(b.Finding), byName(a, b))
+}
+
+func byName(a, b row) int {
+	return cmp.Or(strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), web.CompareNatural(a.Patient, b.Patient))
+}
+
+// nextRow returns the row to which "Next" leads from rows[i], or nil: that of the next patient who needs
+// review, or else the one below. A verdict moves a row, so the round follows the order without verdicts.
+func nextRow(rows []row, i int) *row {
+	unread := func(r row) report.CourseFinding {
+		return slices.MinFunc([]report.CourseFinding{r.Finding, r.open}, report.CourseFinding.Compare)
+	}
+	round := slices.SortedFunc(slices.Values(rows), func(a, b row) int { return cmp.Or(unread(a).Compare(unread(b)), byName(a, b)) })
+	at := indexOfRow(round, rows[i].Patient)
+	for _, r := range slices.Concat(round[at+1:], round[:at]) {
+		if r.anyEvent(rowEvent.needsReview) {
+			return &r
+		}
+	}
+	if i+1 < len(rows) {
+		return &rows[i+1]
+	}
+	return nil
 }
 
 // rowCache holds the rows of one result. The zero value is empty.

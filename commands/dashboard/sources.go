@@ -49,8 +49,8 @@ type sources struct {
 	byPatient map[string]*entry
 }
 
-// findSources gives each patient her newest day, and the page the window that most of these share. A shorter
-// trend of one patient does not replace her result for that window, because it would hide her earlier events.
+// findSources gives each patient her newest day, and the page the window that most of these share. A trend
+// of one patient that shows less of that window does not replace her result for it; see [entry.mayReplace].
 func findSources(entries []entry, patients []string) sources {
 	s := sources{byPatient: map[string]*entry{}}
 	for _, p := range patients {
@@ -63,11 +63,21 @@ func findSources(entries []entry, patients []string) sources {
 	}
 	s.window = commonWindow(s.byPatient)
 	for p, newest := range s.byPatient {
-		if newest.window().isShorterThan(s.window) {
+		if !newest.mayReplace(s.window) {
 			s.byPatient[p] = cmp.Or(newestDay(entries, func(e entry) bool { return e.includes(p) && e.window() == s.window }), newest)
 		}
 	}
 	return s
+}
+
+// mayReplace reports whether a result may stand in for one of another window. It must contain that
+// window, be a day that is as long, or be longer than both the window and an hour of ECG.
+func (e entry) mayReplace(window span) bool {
+	if e.windowLength() >= wholeDay {
+		return !e.window().isShorterThan(window)
+	}
+	contains := len(subtract([]span{window}, e.window())) == 0
+	return contains || e.windowLength() > max(window.length(), time.Hour)
 }
 
 // commonWindow returns the window that most patients have. Among equals, that of a query about more patients wins.
@@ -89,13 +99,4 @@ func (s sources) lastAnswered(entries []entry, patient string) *entry {
 		return nil
 	}
 	return newestDay(entries, covers)
-}
-
-// count returns how many results the rows of the patients may need.
-func (s sources) count(entries []entry) int {
-	needed := map[*entry]bool{}
-	for p, e := range s.byPatient {
-		needed[e], needed[cmp.Or(s.lastAnswered(entries, p), e)] = true, true
-	}
-	return len(needed)
 }

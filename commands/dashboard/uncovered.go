@@ -22,10 +22,12 @@ func (s span) String() string {
 	return web.FormatDateTime(from, now) + " to " + web.FormatDateTime(to, now) + " (" + event.FormatDuration(to.Sub(from)) + ")"
 }
 
+func (s span) length() time.Duration { return time.Duration(s.to-s.from) * time.Second }
+
 // isShorterThan reports whether a window is shorter than another by more than two days can differ.
 func (s span) isShorterThan(other span) bool {
 	const slack = 24*time.Hour - wholeDay
-	return time.Duration((other.to-other.from)-(s.to-s.from))*time.Second > slack
+	return other.length()-s.length() > slack
 }
 
 // subtract returns the parts of the spans that lie outside cut.
