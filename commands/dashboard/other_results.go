@@ -42,13 +42,14 @@ type otherResult struct {
 	events []rowEvent // most urgent first; not empty
 }
 
-// Text words the events.
+// Text words the events. Their times have the weekday, as in a week, because the result may be of another day than the page.
 func (o otherResult) Text() string {
 	var events []storedEvent
 	for _, e := range o.events {
 		events = append(events, storedEvent{review: review{Event: e.Event, Current: &reading{Verdict: e.verdict}}, isDangerous: e.isGrave})
 	}
-	return describeStoredEvents(events, patient{From: o.row.day.From(), To: o.row.day.To()})
+	end := o.row.day.To()
+	return describeStoredEvents(events, patient{From: end.AddDate(0, 0, -7), To: end})
 }
 
 // Window describes the result's window.

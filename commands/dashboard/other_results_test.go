@@ -43,7 +43,7 @@ func TestAShorterTrendAddsItsUrgentFindingsToTheDay(t *testing.T) {
 		must.OK(t, err)
 
 		page := b.page("/")
-		compare(t, listed(page), "p-0001: Asystole, 12 s at 10:10", "p-0002: Nothing found in 24 h")
+		compare(t, listed(page), "p-0001: Asystole, 12 s at Tue 10:10", "p-0002: Nothing found in 24 h")
 		wantAll(t, page, "<h1>1 of 2 patients to review</h1>", `href="/patients/p-0001?of=`+hour+`"`, "In the time of this chart: Nothing found in 24 h.", "data until today 08:00, 3 h ago")
 		must.Lacks(t, page, "Tachycardia")
 
@@ -82,7 +82,7 @@ func TestAnHourOfECGHidesNothingOfTheHourBeforeIt(t *testing.T) {
 	}{
 		"on a ward":                 {"p-0001 p-0002", 60 * m, asystole, "Asystole, 19 s at 08:24", "Asystole, 19 s at 08:24. Look"},
 		"after a shorter result":    {"p-0001 p-0002", 40 * m, asystole, "Asystole, 19 s at 08:24", "Asystole, 19 s at 08:24. Look"},
-		"of the only patient":       {"p-0001", 60 * m, asystole, "Asystole, 19 s at 08:24", "Another result has: Asystole, 19 s at 08:24. It covers Tue 22 Dec, 08:00 to"},
+		"of the only patient":       {"p-0001", 60 * m, asystole, "Asystole, 19 s at Tue 08:24", "Another result has: Asystole, 19 s at Tue 08:24. It covers Tue 22 Dec, 08:00 to"},
 		"of the only patient in AF": {"p-0001", 60 * m, af, "Suspected AF, .*", "Another result has: Suspected AF"},
 	} {
 		t.Run(name, func(t *testing.T) {
