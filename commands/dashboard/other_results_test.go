@@ -62,7 +62,11 @@ func keepPeriod(t *testing.T, s *server, from, to time.Duration, patients string
 	begin, end := eightOClock.Add(from), eightOClock.Add(to)
 	var all []stat.PatientCourse
 	for p := range strings.FieldsSeq(patients) {
-		c := dayWith(end, episodes...).Window(p, begin, end)
+		d := dayWith(end, episodes...)
+		for _, e := range d.Epoch {
+			e.ECG.Scope = event.WholeECG
+		}
+		c := d.Window(p, begin, end)
 		c.ECG = []stat.ECG{courses.ECG(begin, synth.Sinus, 70, 0)}
 		all, episodes = append(all, c), nil
 	}
@@ -118,7 +122,7 @@ func TestAReadingOfAPartLeavesThatOfTheWhole(t *testing.T) {
 		t.Run(tt.whole+", then "+tt.part, func(t *testing.T) {
 			testkit.At(t, eightOClock, func(t *testing.T) {
 				s, b := treating(t, "p-0001")
-				day := keepEpisodes(t, s, tt.episode)
+				day := keepPeriod(t, s, -24*h, 0, "p-0001", tt.episode)
 				read := func(result, verdict, note string) {
 					form := b.formsAt(first + "?of=" + result)[0].fields
 					form.Set("note", note)

@@ -41,11 +41,6 @@ type episode struct {
 func dayWith(to time.Time, episodes ...episode) *days.Day {
 	d := days.New(to.Add(-24*time.Hour), true)
 	for _, e := range episodes {
-		if e.kind == event.AtrialFibrillation {
-			for _, searched := range d.Epoch {
-				searched.ECG.Scope = event.WholeECG
-			}
-		}
 		d.AddEvent(e.kind, eightOClock.Add(e.at).Sub(d.From), e.length, e.rate)
 	}
 	return d
