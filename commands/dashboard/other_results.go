@@ -32,7 +32,7 @@ func (seen rowEvent) shows(e rowEvent, since int64) bool {
 	case e.Priority() < seen.Priority(): // a window has cut it short
 		return false
 	}
-	differsOnlyEarlier := seen.From.Unix() <= since && !e.To.After(seen.To)
+	differsOnlyEarlier := !seen.To.Before(e.To) && seen.From.Unix() <= since
 	return differsOnlyEarlier || seen.needsReview()
 }
 
