@@ -24,18 +24,18 @@ func aboutCluster(kind failure.Kind, cause error) wording {
 	case failure.Updating:
 		notice := cmp.Or(k.Notice, chain.Updating+": the verifiers run an older build")
 		return wording{
-			terminal: Text{k.Operation + ": the ledger is not available", notice, "statnet status names the machines to update; queries resume once every verifier is updated"},
-			page:     Text{"The cluster is being updated", notice, "repeat the query when the Ward page shows every verifier as updated"},
+			terminal: Text{What: k.Operation + ": the ledger is not available", Cause: notice, Next: "statnet status names the machines to update; queries resume once every verifier is updated"},
+			page:     Text{What: "The cluster is being updated", Cause: notice, Next: "repeat the query when the Ward page shows every verifier as updated"},
 		}
 	case failure.LedgerRefusal:
 		return wording{
-			terminal: Text{k.Operation + ": refused by the ledger", reasonOf(k.Refusal), "statnet status"},
-			page:     Text{"The verifiers did not accept the query", reasonOf(k.Refusal), checkWardPage},
+			terminal: Text{What: k.Operation + ": refused by the ledger", Cause: reasonOf(k.Refusal), Next: "statnet status"},
+			page:     Text{What: "The verifiers did not accept the query", Cause: reasonOf(k.Refusal), Next: checkWardPage},
 		}
 	case failure.WrongClock:
 		return wording{
-			terminal: Text{"the verifiers refuse the query's times", clock.DescribeLead(k.Lead), clock.SetAdvice},
-			page:     Text{"This computer's clock is wrong", clock.DescribeLead(k.Lead), clock.SetAdvice},
+			terminal: Text{What: "the verifiers refuse the query's times", Cause: clock.DescribeLead(k.Lead), Next: clock.SetAdvice},
+			page:     Text{What: "This computer's clock is wrong", Cause: clock.DescribeLead(k.Lead), Next: clock.SetAdvice},
 		}
 	case failure.NoKey:
 		return noKey(k)
@@ -43,31 +43,31 @@ func aboutCluster(kind failure.Kind, cause error) wording {
 		return tooFewServers(k)
 	case failure.NoValidPlan:
 		return wording{
-			terminal: Text{"plan the query: no verifier returned a valid plan", fmt.Sprint(cause), "statnet status"},
+			terminal: Text{What: "plan the query: no verifier returned a valid plan", Cause: fmt.Sprint(cause), Next: "statnet status"},
 			page:     Text{What: "No verifier could plan the query", Next: checkWardPage},
 		}
 	case failure.NotCosigned:
 		why := fmt.Sprintf("the query is in the ledger, but fewer than %d of %d verifiers co-signed it: %v", k.Quorum, k.Verifiers, cause)
 		return wording{
-			terminal: Text{"register the query", why, reportCommand(k.Query)},
+			terminal: Text{What: "register the query", Cause: why, Next: reportCommand(k.Query)},
 			page:     Text{What: "Too few verifiers have confirmed the query so far", Next: fetchOnResults + " later"},
 		}
 	case failure.NotClosed:
 		return wording{
-			terminal: Text{"wait for the result", fmt.Sprintf("the query was not closed within %v: %v", k.Waited.Round(time.Second), cause), reportCommand(k.Query)},
+			terminal: Text{What: "wait for the result", Cause: fmt.Sprintf("the query was not closed within %v: %v", k.Waited.Round(time.Second), cause), Next: reportCommand(k.Query)},
 			page:     Text{What: "The query has not ended in time", Next: fetchOnResults + " later"},
 		}
 	case failure.NeverRegistered:
 		const effect = "no gateway was asked, and no patient's budget was spent"
 		return wording{
-			terminal: Text{"query " + shortID(k.Query) + " never reached the ledger", effect, "repeat the query: statnet query --help"},
-			page:     Text{"The query never reached the verifiers", effect, "repeat the query"},
+			terminal: Text{What: "query " + shortID(k.Query) + " never reached the ledger", Cause: effect, Next: "repeat the query: statnet query --help"},
+			page:     Text{What: "The query never reached the verifiers", Cause: effect, Next: "repeat the query"},
 		}
 	case failure.Pruned:
 		return pruned(k)
 	case failure.NotYetRegistered:
 		return wording{
-			terminal: Text{"query " + shortID(k.Query) + " is not on the ledger", "verifiers may still accept it until " + k.Deadline.UTC().Format(time.RFC3339), reportCommand(k.Query)},
+			terminal: Text{What: "query " + shortID(k.Query) + " is not on the ledger", Cause: "verifiers may still accept it until " + k.Deadline.UTC().Format(time.RFC3339), Next: reportCommand(k.Query)},
 			page:     Text{What: "The query has not reached the verifiers yet", Next: fetchOnResults + " in five minutes"},
 		}
 	case failure.NotFetched:
@@ -75,14 +75,14 @@ func aboutCluster(kind failure.Kind, cause error) wording {
 	case failure.NoProofKeys:
 		what := fmt.Sprintf("proof keys of manifest %x are missing", k.Manifest[:8])
 		return wording{
-			terminal: Text{"--reverify: the " + what, fmt.Sprint(cause), "to read the result as the verifiers have checked it: " + reportCommand(k.Query)},
-			page:     Text{"The " + what, fmt.Sprint(cause), fetchOnResults},
+			terminal: Text{What: "--reverify: the " + what, Cause: fmt.Sprint(cause), Next: "to read the result as the verifiers have checked it: " + reportCommand(k.Query)},
+			page:     Text{What: "The " + what, Cause: fmt.Sprint(cause), Next: fetchOnResults},
 		}
 	case failure.NotStored:
 		check := "check the free space and the permissions of " + k.Dir
 		return wording{
-			terminal: Text{"store the receipt of query " + shortID(k.Query), fmt.Sprint(cause), check + ", then: " + reportCommand(k.Query)},
-			page:     Text{"The result cannot be stored on this computer", fmt.Sprint(cause), check + ", then " + fetchOnResults},
+			terminal: Text{What: "store the receipt of query " + shortID(k.Query), Cause: fmt.Sprint(cause), Next: check + ", then: " + reportCommand(k.Query)},
+			page:     Text{What: "The result cannot be stored on this computer", Cause: fmt.Sprint(cause), Next: check + ", then " + fetchOnResults},
 		}
 	case failure.Interrupted:
 		return interrupted(k)
@@ -93,8 +93,8 @@ func aboutCluster(kind failure.Kind, cause error) wording {
 func ledgerUnavailable(k failure.LedgerUnavailable) wording {
 	if i := slices.IndexFunc(k.Unhealthy, wire.IsHold); i >= 0 { // all verifiers of the computer say the same
 		return wording{
-			terminal: Text{k.Operation + ": the ledger is not available", k.Unhealthy[i], "tell the operator; statnet status has the remedy"},
-			page:     Text{"The ward's computer needs its operator", k.Unhealthy[i], checkWardPage},
+			terminal: Text{What: k.Operation + ": the ledger is not available", Cause: k.Unhealthy[i], Next: "tell the operator; statnet status has the remedy"},
+			page:     Text{What: "The ward's computer needs its operator", Cause: k.Unhealthy[i], Next: checkWardPage},
 		}
 	}
 	cause := fmt.Sprintf("%d of %d verifiers reachable, %d must sign", k.Reachable, k.Verifiers, k.Quorum)
@@ -105,8 +105,8 @@ func ledgerUnavailable(k failure.LedgerUnavailable) wording {
 		cause += "; wait a moment: the verifiers may be electing a leader"
 	}
 	return wording{
-		terminal: Text{k.Operation + ": the ledger is not available", cause, "statnet status shows which nodes to start"},
-		page:     Text{"The ledger is not available", cause, checkWardPage},
+		terminal: Text{What: k.Operation + ": the ledger is not available", Cause: cause, Next: "statnet status shows which nodes to start"},
+		page:     Text{What: "The ledger is not available", Cause: cause, Next: checkWardPage},
 	}
 }
 
@@ -117,7 +117,7 @@ func (w wording) withOutage(f *failure.Error) wording {
 		cause := "the blob_quota of " + node.ListIDs(f.OverQuota) + " is used up, which can stop a query or its answers"
 		w.terminal.Cause = cause + "; " + w.terminal.Cause
 		w.terminal.Next = "ask the operator to raise blob_quota; statnet status has the steps, and names any other fault"
-		w.page = Text{"The storage for queries is full. " + w.page.What, cause, "tell the operator; the Ward page has the remedy"}
+		w.page = Text{What: "The storage for queries is full. " + w.page.What, Cause: cause, Next: "tell the operator; the Ward page has the remedy"}
 	case len(f.StoppedServers) > 0:
 		servers := "server " + strings.Join(f.StoppedServers, " and server ")
 		w.terminal.Cause = "gateways get their queries from " + servers + ", which cannot be reached; " + w.terminal.Cause
@@ -137,8 +137,8 @@ func noKey(k failure.NoKey) wording {
 		cause += " and wait for " + strings.Join(k.Awaited, ", ")
 	}
 	return wording{
-		terminal: Text{"register the query: no collective key is active", cause, "run the query again in a minute; statnet status shows which servers to start"},
-		page:     Text{"The servers have no key yet", cause, checkWardPage},
+		terminal: Text{What: "register the query: no collective key is active", Cause: cause, Next: "run the query again in a minute; statnet status shows which servers to start"},
+		page:     Text{What: "The servers have no key yet", Cause: cause, Next: checkWardPage},
 	}
 }
 
@@ -149,14 +149,14 @@ func tooFewServers(k failure.TooFewServers) wording {
 	}
 	cause := fmt.Sprintf("%d of %d servers reachable, want %d %s; unreachable: %s; %s", k.Servers-len(k.Offline), k.Servers, k.Needed, task, strings.Join(k.Offline, ", "), notSent)
 	return wording{
-		terminal: Text{"choose a coordinator: too few servers", cause, "statnet status"},
-		page:     Text{"Too few servers are online", cause, checkWardPage},
+		terminal: Text{What: "choose a coordinator: too few servers", Cause: cause, Next: "statnet status"},
+		page:     Text{What: "Too few servers are online", Cause: cause, Next: checkWardPage},
 	}
 }
 
 func notFetched(k failure.NotFetched, cause error) wording {
 	w := wording{
-		terminal: Text{"fetch " + k.Data, fmt.Sprint(cause), reportCommand(k.Query)},
+		terminal: Text{What: "fetch " + k.Data, Cause: fmt.Sprint(cause), Next: reportCommand(k.Query)},
 		page:     Text{What: "The verifiers did not deliver the result", Next: fetchOnResults + " later"},
 	}
 	if k.Expired {
@@ -176,8 +176,8 @@ func notFetched(k failure.NotFetched, cause error) wording {
 func pruned(k failure.Pruned) wording {
 	cause := "verifiers keep a trend, or a query without a result, for 90 days, and this one dates from " + k.Asked.Format(time.DateOnly)
 	w := wording{
-		terminal: Text{"query " + shortID(k.Query) + " is too old to be fetched", cause, "repeat the query: statnet query --help"},
-		page:     Text{"The query is too old to be fetched", cause, "repeat the query"},
+		terminal: Text{What: "query " + shortID(k.Query) + " is too old to be fetched", Cause: cause, Next: "repeat the query: statnet query --help"},
+		page:     Text{What: "The query is too old to be fetched", Cause: cause, Next: "repeat the query"},
 	}
 	if k.Receipt != "" {
 		w.terminal.Next = storedResult(k.Receipt)
@@ -196,12 +196,12 @@ func interrupted(k failure.Interrupted) wording {
 	const signal = "a signal asked the program to stop"
 	if k.Query == (record.Hash{}) {
 		return wording{
-			terminal: Text{"interrupted before the query was sent", signal, "run the command again"},
+			terminal: Text{What: "interrupted before the query was sent", Cause: signal, Next: "run the command again"},
 			page:     Text{What: "The dashboard stopped before the query was sent", Next: "repeat the query"},
 		}
 	}
 	return wording{
-		terminal: Text{"interrupted; query " + shortID(k.Query) + " continues", signal + "; the result can be fetched once the query has ended", reportCommand(k.Query)},
+		terminal: Text{What: "interrupted; query " + shortID(k.Query) + " continues", Cause: signal + "; the result can be fetched once the query has ended", Next: reportCommand(k.Query)},
 		page:     Text{What: "The dashboard stopped, and the query continues", Next: fetchOnResults},
 	}
 }

@@ -119,7 +119,7 @@ func usedUp(k failure.UsedUp) wording {
 		}
 	}
 	return wording{
-		terminal: Text{operation + ": " + refusedOverlap + ": overlaps query " + shortID(k.Earlier.ID), reason + notDecrypted, typed},
+		terminal: Text{What: operation + ": " + refusedOverlap + ": overlaps query " + shortID(k.Earlier.ID), Cause: reason + notDecrypted, Next: typed},
 		page:     Text{What: report.Capitalise(reason), Next: next},
 	}
 }

@@ -16,18 +16,18 @@ func aboutPolicy(kind failure.Kind, _ error) wording {
 	switch k := kind.(type) {
 	case failure.NotEnrolled:
 		return wording{
-			terminal: Text{k.Operation + ": not authorised", reasonOf(k.Refusal), "ask an operator of the cluster to enrol querier " + k.Querier},
+			terminal: Text{What: k.Operation + ": not authorised", Cause: reasonOf(k.Refusal), Next: "ask an operator of the cluster to enrol querier " + k.Querier},
 			page:     Text{What: "The cluster does not know this computer as " + k.Querier, Next: "ask an operator to enrol it"},
 		}
 	case failure.KeyReplaced:
 		e := node.ReplacedKeyError(k.Path)
-		return wording{Text{e.What, e.Cause, e.Next}, Text{What: "Your access has moved to another computer", Next: "use that computer, or ask an operator to enrol this one again"}}
+		return wording{Text{What: e.What, Cause: e.Cause, Next: e.Next}, Text{What: "Your access has moved to another computer", Next: "use that computer, or ask an operator to enrol this one again"}}
 	case failure.Removed:
 		e := node.RemovedError(k.Path)
-		return wording{Text{e.What, e.Cause, e.Next}, Text{What: "Your access was removed", Next: askForPermission}}
+		return wording{Text{What: e.What, Cause: e.Cause, Next: e.Next}, Text{What: "Your access was removed", Next: askForPermission}}
 	case failure.NoRule:
 		return wording{
-			terminal: Text{"plan the query: " + k.Grant.Querier + " may run no query", "the policy in force has no rule for this querier", adviseGrant(k.Grant)},
+			terminal: Text{What: "plan the query: " + k.Grant.Querier + " may run no query", Cause: "the policy in force has no rule for this querier", Next: adviseGrant(k.Grant)},
 			page:     Text{What: "The policy does not allow you any query", Next: askForPermission},
 		}
 	case failure.PolicyRefusal:
@@ -53,18 +53,18 @@ func aboutTrendRules(kind failure.Kind) wording {
 	switch k := kind.(type) {
 	case failure.OnlyFormerPatients:
 		return wording{
-			terminal: Text{what, "no rule lets " + k.Querier + " see the course of a present patient", "name a discharged patient: --patient " + k.Example},
+			terminal: Text{What: what, Cause: "no rule lets " + k.Querier + " see the course of a present patient", Next: "name a discharged patient: --patient " + k.Example},
 			page:     Text{What: "The policy names no present patient for you", Next: "choose a discharged patient"},
 		}
 	case failure.NoTrendRule:
 		return wording{
-			terminal: Text{what, "no rule lets " + k.Change.Grant.Querier + " see the course of named patients", adviseChange(k.Change)},
+			terminal: Text{What: what, Cause: "no rule lets " + k.Change.Grant.Querier + " see the course of named patients", Next: adviseChange(k.Change)},
 			page:     Text{What: "The policy does not let you see the trend of any patient", Next: "An operator can propose a change of the policy"},
 		}
 	case failure.NoECGRule:
 		cause := fmt.Sprintf("the rule that lets %s see the course of %s does not include their ECG", k.Change.Grant.Querier, report.ListNames(k.Change.Patients))
 		return wording{
-			terminal: Text{what, cause, "query without --ecg, or " + adviseChange(k.Change)},
+			terminal: Text{What: what, Cause: cause, Next: "query without --ecg, or " + adviseChange(k.Change)},
 			page:     Text{What: "The policy does not let you see the ECG of these patients", Next: "An operator can propose a change of the policy"},
 		}
 	case failure.PatientsNotGranted:
@@ -74,12 +74,12 @@ func aboutTrendRules(kind failure.Kind) wording {
 		}
 		cause := fmt.Sprintf("no rule lets %s see the %s of %s", k.Grant.Querier, statistic, report.ListNames(k.Patients))
 		return wording{
-			terminal: Text{what, cause, fmt.Sprintf("query %s, or %s", report.ListNames(k.Granted), adviseGrant(k.Grant))},
+			terminal: Text{What: what, Cause: cause, Next: fmt.Sprintf("query %s, or %s", report.ListNames(k.Granted), adviseGrant(k.Grant))},
 			page:     Text{What: pageRules["P2"], Next: chooseAnother},
 		}
 	case failure.SeveralRules:
 		return wording{
-			terminal: Text{what, "no single rule names all of these patients, and a query must fit one rule", "query those of one rule: " + report.PatientFlags(k.Example)},
+			terminal: Text{What: what, Cause: "no single rule names all of these patients, and a query must fit one rule", Next: "query those of one rule: " + report.PatientFlags(k.Example)},
 			page:     Text{What: pageRules["P2"], Next: chooseAnother},
 		}
 	}
@@ -103,7 +103,7 @@ var pageRules = map[string]string{
 
 func policyRefusal(k failure.PolicyRefusal) wording {
 	w := wording{
-		terminal: Text{k.Operation + ": refused by policy", reasonOf(k.Refusal), suggest(k.Allowed)},
+		terminal: Text{What: k.Operation + ": refused by policy", Cause: reasonOf(k.Refusal), Next: suggest(k.Allowed)},
 		page:     Text{What: pageRules[k.Rule], Next: chooseAnother},
 	}
 	if k.Grant != nil {
@@ -129,7 +129,7 @@ func formerPatient(k failure.FormerPatient) wording {
 		cause = fmt.Sprintf("the right of %s to the past admission of %s expired on %s", k.Querier, k.Patient, k.Expired.Local().Format("2 Jan 2006, 15:04 MST"))
 	}
 	return wording{
-		terminal: Text{"plan the query: refused by policy", cause, askOfficer},
+		terminal: Text{What: "plan the query: refused by policy", Cause: cause, Next: askOfficer},
 		page:     Text{What: report.Capitalise(cause), Next: askOfficer},
 	}
 }

@@ -127,7 +127,7 @@ func tooManyStays(k failure.TooManyStays) wording {
 // notFound words a search for a stored query that has no single match.
 func notFound(next, format string, args ...any) wording {
 	return wording{
-		terminal: Text{fmt.Sprintf(format, args...), "invalid command line", next},
+		terminal: Text{What: fmt.Sprintf(format, args...), Cause: "invalid command line", Next: next},
 		page:     Text{What: "This result is not stored on this computer", Next: "choose one on the Results page"},
 	}
 }

@@ -31,9 +31,9 @@ func aboutResult(kind failure.Kind, cause error) wording {
 		if len(k.Patients) > 0 {
 			reason = "there was no stay of " + report.ListNames(k.Patients) + " at that time"
 		}
-		return wording{Text{noHeartbeats, reason + "; " + notSent, anotherTime}, Text{What: report.Capitalise(reason), Next: anotherTime}}
+		return wording{Text{What: noHeartbeats, Cause: reason + "; " + notSent, Next: anotherTime}, Text{What: report.Capitalise(reason), Next: anotherTime}}
 	case failure.NothingReadable:
-		w := wording{Text{noHeartbeats, notSent, anotherTime}, Text{What: nothingReadable, Next: anotherTime}}
+		w := wording{Text{What: noHeartbeats, Cause: notSent, Next: anotherTime}, Text{What: nothingReadable, Next: anotherTime}}
 		return w.withMissing(k.Missing)
 	case failure.NoResult:
 		return noResult(k)
@@ -54,7 +54,7 @@ func aboutResult(kind failure.Kind, cause error) wording {
 func checkFailed(k failure.CheckFailed, cause error) wording {
 	const next = "do not use any number; keep the files and call the operators of the verifiers"
 	return wording{
-		terminal: Text{fmt.Sprintf("VERIFICATION FAILED: %s: %s", k.Check, k.Item), fmt.Sprint(cause), next},
+		terminal: Text{What: fmt.Sprintf("VERIFICATION FAILED: %s: %s", k.Check, k.Item), Cause: fmt.Sprint(cause), Next: next},
 		page:     Text{What: "A check failed, so there is no number", Next: next},
 	}
 }
@@ -66,7 +66,7 @@ func beforeUpgrade(k failure.BeforeUpgrade) wording {
 		return checkFailed(failure.CheckFailed{Check: outcome.String(), Item: "query " + id}, errors.New("it was "+before+notDecrypted))
 	}
 	return wording{
-		terminal: Text{"query " + id + " was " + before, "it ended as " + outcome.String() + notDecrypted, "repeat the query"},
+		terminal: Text{What: "query " + id + " was " + before, Cause: "it ended as " + outcome.String() + notDecrypted, Next: "repeat the query"},
 		page:     Text{What: "This was " + before, Next: "repeat the query"},
 	}
 }
@@ -75,7 +75,7 @@ func notCounted(k failure.NotCounted) wording {
 	const next = "repeat the query: it then gives the figures of accepted intervals"
 	cause := "all intervals were not counted for all of the window at " + strings.Join(k.Gateways, ", ")
 	return wording{
-		terminal: Text{"the query was interrupted before its second attempt", cause, next},
+		terminal: Text{What: "the query was interrupted before its second attempt", Cause: cause, Next: next},
 		page:     Text{What: "The query was interrupted before its second attempt", Next: next},
 	}
 }

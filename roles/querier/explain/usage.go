@@ -48,7 +48,7 @@ func (a Arg) inForm() string {
 func Usagef(format string, args ...any) error { return usage(format, args...).asError(cli.Usage, nil) }
 
 func usage(format string, args ...any) wording {
-	terminal := Text{fmt.Sprintf(format, args...), "invalid command line", "statnet query --help"}
+	terminal := Text{What: fmt.Sprintf(format, args...), Cause: "invalid command line", Next: "statnet query --help"}
 	args = slices.Clone(args)
 	for i, a := range args {
 		if arg, ok := a.(Arg); ok {
