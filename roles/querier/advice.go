@@ -2,29 +2,74 @@ package querier
 
 import (
 	"slices"
+	"time"
 
 	"statnet/chain/record"
+	"statnet/config"
 	"statnet/roles/querier/failure"
 	"statnet/stat"
 )
 
-// allowedQuery returns an example from the first rule that names a cohort or a patient.
+// RuleAmong returns the rule under which the ledger would allow the request's statistic and signal for its
+// cohort or patients, or false if there is none. It knows neither the window nor earlier queries.
+func (a Request) RuleAmong(c *config.Cluster, rules []config.Rule) (config.Rule, bool) {
+	spec := a.Spec
+	if spec.Statistic == stat.Profile {
+		spec.Cells = 1 // the window decides them
+	}
+	i := slices.IndexFunc(rules, a.allowedBy)
+	if i < 0 || spec.Validate() != nil {
+		return config.Rule{}, false
+	}
+	cohort, isCohort := c.Cohort(a.Cohort)
+	switch {
+	case spec.Statistic == stat.Course:
+		return rules[i], !isCohort
+	case spec.Statistic == stat.Patients && isCohort:
+		isUnnamed := func(p string) bool {
+			return !slices.ContainsFunc(rules, Request{Spec: spec, Patients: []string{p}}.allowedBy)
+		}
+		return rules[i], rules[i].IsResearch() || !slices.ContainsFunc(cohort.Patients, isUnnamed)
+	}
+	return rules[i], spec.Statistic != stat.Patients
+}
+
+// allowedQuery returns an example from the first rule that allows a query of the last 24 hours.
 func (q *Querier) allowedQuery() failure.Allowed {
-	for _, r := range q.rules() {
-		if len(r.Statistics) == 0 || len(r.Signals) == 0 {
-			continue
-		}
-		example := failure.Allowed{Querier: q.ID, Statistic: r.Statistics[0], Signal: r.Signals[0], Purpose: r.Purpose}
-		if len(r.Cohorts) > 0 {
-			example.Cohort = r.Cohorts[0]
-			return example
-		}
-		if named := patientsOf(r); len(named) > 0 {
-			example.Patient = named[0]
-			return example
+	rules := q.rules()
+	for _, r := range rules {
+		for _, statistic := range r.Statistics {
+			for _, signal := range r.Signals {
+				ask := Request{Spec: stat.Spec{Statistic: stat.Statistic(statistic), Signal: stat.Signal(signal)}, Purpose: r.Purpose}
+				example := failure.Allowed{Querier: q.ID, Statistic: statistic, Signal: signal, Purpose: r.Purpose}
+				switch named := patientsOf(r); {
+				case len(r.Cohorts) > 0 && ask.Spec.Statistic != stat.Course:
+					ask.Cohort, example.Cohort = r.Cohorts[0], r.Cohorts[0]
+				case len(named) > 0:
+					ask.Patients, example.Patient = named[:1], named[0]
+				default:
+					continue
+				}
+				if rule, ok := ask.RuleAmong(q.Cluster, rules); ok && ask.FitsGrain(rule.Grain, 24*time.Hour) {
+					return example
+				}
+			}
 		}
 	}
 	return failure.Allowed{Querier: q.ID}
+}
+
+// storedResultOf returns the id of the newest stored result that rec would repeat, or zero.
+func (q *Querier) storedResultOf(rec *record.Query) record.Hash {
+	stored, _ := q.History() // without it, the refusal only lacks a link
+	signal := StoredQuery{Record: rec}.Spec().Signal
+	for _, k := range stored {
+		isAlike := k.Record.Statistic == rec.Statistic && k.Spec().Signal == signal
+		if k.Read && isAlike && k.Record.CohortHash == rec.CohortHash && k.Record.Window() == rec.Window() {
+			return k.ID
+		}
+	}
+	return record.Hash{}
 }
 
 // neededGrant returns the right that would allow a query.
@@ -57,6 +102,13 @@ func (q *Querier) refusedDraftError(ask Request, rec *record.Query, refusal erro
 		return q.refusalError(planning, refusal)
 	}
 	ask.Cohort, ask.Purpose = rec.Cohort, rec.Purpose
+	if r.Rule == "P6" {
+		k := failure.PolicyRefusal{Refusal: factsOf(planning, r), Stored: q.storedResultOf(rec)}
+		if failure.RequiresAll(rec) {
+			k.Allowed.Repeats = q.repeatedResult(rec)
+		}
+		return failure.Wrap(k, refusal)
+	}
 	if err := q.refusedPatientsError(ask, rec, r); err != nil {
 		return err
 	}

@@ -28,7 +28,7 @@ func TestRefusalsHaveAnExitCode(t *testing.T) {
 		{&fsm.Refusal{Code: fsm.UnknownSigner, Text: "no such querier"}, cli.NotAuthorised, "cause: no such querier\nnext:  ask an operator of the cluster to enrol querier dr-a"},
 		{&fsm.Refusal{Code: fsm.BadSignature}, cli.NotAuthorised, "not authorised"},
 		{&fsm.Refusal{Code: fsm.WrongRole}, cli.NotAuthorised, "not authorised"},
-		{&fsm.Refusal{Code: fsm.PolicyRule, Rule: "P6", Text: "asked 32 times"}, cli.Refused, "ask: refused by policy\ncause: P6: asked 32 times\nnext:  ask an operator to run: statnet policy grant"},
+		{&fsm.Refusal{Code: fsm.PolicyRule, Rule: "P6", Text: "asked 32 times"}, cli.Refused, "ask: refused by policy\ncause: P6: asked 32 times\nnext:  query another time"},
 		{&fsm.Refusal{Code: fsm.Late, Text: string(fsm.Late) + ": too late"}, cli.Unavailable, "cause: too late\nnext:  statnet status"},
 		{errors.New("disk full"), cli.Unexpected, "ask: disk full"},
 	} {
@@ -41,11 +41,10 @@ func TestRefusalsHaveAnExitCode(t *testing.T) {
 func TestRulesInPlainWords(t *testing.T) {
 	_, q := newFakeCluster(t)
 	q.Cluster = &config.Cluster{}
-	const next = "choose another of the queries offered here"
 	for rule, want := range map[string]explain.Text{
-		"P0":  {What: "This is more than one query can cover", Next: next},
-		"P6":  {What: "You have run the same query too often", Next: next},
-		"P99": {What: "The policy refuses this query", Cause: "P99: the sums could overflow", Next: next},
+		"P0":  {What: "This is more than one query can cover", Cause: "The sums could overflow", Next: "choose a shorter period or fewer patients"},
+		"P6":  {What: "You have run this query for these patients and this period as often as the policy allows", Next: "query another time"},
+		"P99": {What: "The policy refuses this query", Cause: "P99: the sums could overflow", Next: "ask an operator for permission"},
 	} {
 		err := q.refusalError("ask", &fsm.Refusal{Code: fsm.PolicyRule, Rule: rule, Text: "the sums could overflow"})
 		must.Equal(t, *explain.Page(err), want)
@@ -58,12 +57,15 @@ func TestAllowedQuery(t *testing.T) {
 	cohort, patient := mean, mean
 	cohort.Cohorts, cohort.Patients = []string{"ward-a", "icu"}, []string{"p-1"}
 	patient.Patients = []string{"p-2", "p-3"}
+	unfit := cohort // the ledger refuses its first three statistics for a cohort of heart rates
+	unfit.Statistics, unfit.Signals, unfit.Patients = []string{"arrhythmia", "course", "quantile", "mean"}, []string{"hr"}, nil
 	const command = "an allowed query: statnet query --stat mean --signal hr --window 24h --purpose clinical "
 	for _, tt := range []struct {
 		rules []config.Rule
 		want  string
 	}{
 		{[]config.Rule{cohort, patient}, command + "--cohort ward-a"},
+		{[]config.Rule{unfit}, command + "--cohort ward-a"},
 		{[]config.Rule{patient, cohort}, command + "--patient p-2"},
 		{[]config.Rule{mean, cohort}, command + "--cohort ward-a"}, // the first rule names no cohort or patient
 		{[]config.Rule{{Querier: "dr-a", Signals: []string{"rr"}}, {Querier: "dr-a", Statistics: []string{"mean"}}}, "ask an operator to run: statnet policy grant dr-a --cohort COHORT"},

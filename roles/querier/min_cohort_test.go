@@ -28,7 +28,7 @@ func TestARefusalNamesTheQuerysOwnMinimum(t *testing.T) {
 			[]string{"cohort_too_small", "only 4 patients accepted, --min-cohort requires 6; not included: p-0005, p-0006", "--min-cohort 4 " + smaller}},
 		"the policy refuses, too":  {6, []string{gw1}, false, []string{"only 2 patients accepted, --min-cohort requires 6; not included: p-0003, "}},
 		"a gateway is not ready":   {6, []string{gw1, "gateway/gw-2"}, true, []string{"--min-cohort requires 6; not included: p-0005, p-0006", "next:  wait"}},
-		"the policy requires more": {2, []string{gw1}, false, []string{"only 2 patients accepted, policy requires 3", "query more patients"}},
+		"the policy requires more": {2, []string{gw1}, false, []string{"only 2 patients accepted, policy requires 3", "next:  repeat the query when"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, q := newFakeCluster(t)

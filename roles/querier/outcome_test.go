@@ -40,14 +40,22 @@ func TestEveryEndIsExplained(t *testing.T) {
 			answers := queriertest.HonestAnswers(l, id, all[0])
 			answers[all[1]] = &record.Answer{QueryID: id, HomeServer: "server/s2", Outcome: record.DeclinedImporting}
 			return l.RepliesOf(id, answers)
-		}, record.OutcomeCohortTooSmall, cli.Refused, "Too few patients are in the result: 2, and it needs 3",
+		}, record.OutcomeCohortTooSmall, cli.Refused, "Gateway gw-2 is still preparing its recordings, gateway gw-3 did not answer. Too few patients are in the result: 2, and it needs 3",
 			[]string{"gateways are still importing their history, proving it or waiting for the trusted setup; gw-2: declined_importing", "next:  wait, and repeat the query; statnet status shows how far"}},
 		{"budgets are spent", declined(record.DeclinedBudget, all...), record.OutcomeNoAnswers, cli.Unavailable, "Some of these patients were queried too often today",
 			[]string{"the daily budget of queries about at least one of its patients is spent", "gw-3: declined_budget", "after midnight UTC"}},
 		{"one is silent, two have no heartbeats", declined(record.DeclinedNoData, all[:2]...), record.OutcomeNoAnswers, cli.Unavailable, "No gateway could answer",
 			[]string{"no gateway answered in time", "gw-3: no_answer"}},
 		{"too few patients", func(l *fsmtest.Ledger, id record.Hash) []byte { return l.Replies(id, all[0]) }, record.OutcomeCohortTooSmall, cli.Refused,
-			"Too few patients are in the result: 2, and it needs 3", []string{"only 2 patients accepted, policy requires 3; nothing was decrypted; gw-2: no_answer; gw-3: no_answer", "next:  query more patients"}},
+			"Gateway gw-2 did not answer, gateway gw-3 did not answer. Too few patients are in the result: 2, and it needs 3",
+			[]string{"only 2 patients accepted, policy requires 3; nothing was decrypted; gw-2: no_answer; gw-3: no_answer", "next:  repeat the query when statnet status shows that every gateway is online"}},
+		{"too few patients have heartbeats", func(l *fsmtest.Ledger, id record.Hash) []byte {
+			answers := queriertest.HonestAnswers(l, id, all[0])
+			for _, g := range all[1:] {
+				answers[g] = &record.Answer{QueryID: id, HomeServer: l.AnswerRecord(id, g).HomeServer, Outcome: record.DeclinedNoData}
+			}
+			return l.RepliesOf(id, answers)
+		}, record.OutcomeCohortTooSmall, cli.Refused, "Too few patients are in the result: 2, and it needs 3", []string{"next:  query more patients, or another time"}},
 		{"verifiers differ", nothing, record.OutcomeNoVerdicts, cli.Unavailable, "Too few verifiers checked the answers in time", []string{"fewer than 3 of 4 verifiers gave a verdict\n"}},
 		{"a server decrypts nothing", summed, record.OutcomeShareMissing, cli.Unavailable, "A server stopped before the result was complete",
 			[]string{"one of [server/s1 server/s2] stopped during threshold decryption; nothing was decrypted; gw-3: no_answer", "next:  repeat the query: the other servers will decrypt"}},
@@ -159,11 +167,11 @@ func TestTooCloseToAnEarlierQuery(t *testing.T) {
 	if len(w.Taken) != 1 {
 		t.Errorf("%d queries, want the plan of the retry to be refused", len(w.Taken))
 	}
-	checkError(t, err, cli.Refused, "refused by disclosure control: overlaps query "+shortID(first), "gateway gw-2 is offline now, and most of the data would have to be suppressed", "or again when gw-2 can answer")
+	checkError(t, err, cli.Refused, "refused by disclosure control: overlaps query "+shortID(first), "gateway gw-2 is offline now, and too much of the data would have to be suppressed", "repeat the query when gw-2 can answer")
 	err = q.noResultError(t.Context(), w.L.Query(theQuery(t, q).ID))
 	checkError(t, err, cli.Refused, "too_close_to_earlier: refused by disclosure control: overlaps query "+shortID(first),
 		"gateway gw-2 is offline now, and the difference from your result of Wed 18 Nov, 11:10 could identify a few patients; nothing was decrypted",
-		"next:  open that one: statnet report "+shortID(first)+", query from Wed 18 Nov, 11:10 on, or again when gw-2 can answer")
+		"next:  repeat the query when gw-2 can answer; or wait until Wed 18 Nov, 11:18, and then query cohort ward-a from Wed 18 Nov, 11:10 on")
 	onPage(t, err, "Gateway gw-2 is offline now, and the difference from your result of Wed 18 Nov, 11:10 could identify a few patients")
 }
 

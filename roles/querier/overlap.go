@@ -23,6 +23,9 @@ func (q *Querier) overlapError(ctx context.Context, rec *record.Query, earlier, 
 	if members := q.patientsOfQuery(rec); failure.RequiresAll(rec) && rec.MinCohort >= uint64(len(members)) {
 		rule, _ := q.ruleOf(rec)
 		if cell := q.smallCell(rec, members, uint64(rule.MinCohort)); cell != nil {
+			if !q.isOfStudy(rec) {
+				cell.Instead = new(q.insteadOf(rec, cell.Earlier))
+			}
 			return failure.Wrap(*cell, failure.ErrNoResult)
 		}
 	}
@@ -42,10 +45,61 @@ func (q *Querier) tooCloseError(ctx context.Context, query, earlier *fsm.Query) 
 
 // overlapOf returns the facts about an overlap. answered is an attempt whose answers are known, or nil.
 func (q *Querier) overlapOf(ctx context.Context, rec *record.Query, earlier, answered *fsm.Query) failure.Overlap {
-	return failure.Overlap{
-		EarlierID: earlier.ID, Earlier: q.earlierResult(earlier), Until: unixTime(earlier.Record.To),
+	k := failure.Overlap{
+		EarlierID: earlier.ID, Earlier: q.earlierResult(earlier), Instead: q.insteadOf(rec, earlier),
 		Offline: q.gatewaysLostSince(ctx, earlier, answered), Lift: q.liftOf(rec),
 	}
+	if len(k.Offline) > 0 { // the repeat would lack them too
+		k.Instead.Repeat = nil
+	}
+	return k
+}
+
+// insteadOf returns the ways to a result that an earlier one leaves the querier of rec.
+func (q *Querier) insteadOf(rec *record.Query, earlier *fsm.Query) failure.Instead {
+	i := failure.Instead{Cohort: rec.Cohort}
+	if _, err := q.LoadQuery(earlier.ID); err == nil && earlier.Outcome.Opened() {
+		i.Stored = earlier.ID
+	} else if q.mayRepeat(rec, earlier) {
+		i.Repeat = earlier.Record
+	}
+	if q.isOfStudy(rec) {
+		return i
+	}
+	free := earlier.Record.To
+	q.Ledger.View(func(s *fsm.State) {
+		members := presentMembers(s, rec.Cohort)
+		for _, r := range s.ReleasedQueries(0) {
+			if r.Record.To > free && len(sharedPatients(r, members)) > 0 {
+				free = r.Record.To
+			}
+		}
+	})
+	rule, _ := q.ruleOf(rec)
+	step := uint64(rule.Grain.CommonStep(record.WindowGrain))
+	if isHourly(stat.Statistic(rec.Statistic)) {
+		step = uint64(rule.Grain.CommonStep(hour))
+	}
+	free = (free + step - 1) / step * step
+	i.From = unixTime(free)
+	if ready := unixTime(free + step).Add(EpochDelay); ready.After(q.Now()) {
+		i.Ready = ready
+	}
+	return i
+}
+
+// mayRepeat reports whether rec's statistic would have a result for the cohort and the window of an earlier
+// query. Disclosure control allows the same sum again, but a sum with gaps was planned for another querier.
+func (q *Querier) mayRepeat(rec *record.Query, earlier *fsm.Query) bool {
+	r := earlier.Record
+	isSame := r.Cohort == rec.Cohort && r.Window() == rec.Window()
+	isWhole := len(r.Without) == 0 && earlier.Participants() == uint64(len(earlier.Patients))
+	if isSame || !isWhole || earlier.Profile() || isHourly(stat.Statistic(rec.Statistic)) {
+		return false
+	}
+	ask := Request{Spec: StoredQuery{Record: rec}.Spec(), Cohort: r.Cohort, From: unixTime(r.From), To: unixTime(r.To)}
+	p, err := q.newDraft(ask, q.anyServer())
+	return err == nil && p.record.Window() == r.Window()
 }
 
 func (q *Querier) earlierResult(earlier *fsm.Query) report.EarlierResult {

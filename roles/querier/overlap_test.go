@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -25,11 +26,15 @@ func refusalBeside(earlier record.Hash) error {
 func TestOverlapIsExplained(t *testing.T) {
 	w, q, first := answeredBefore(t)
 	err := q.planError(t.Context(), w.L.Query(first).Record, refusalBeside(first))
-	const reason = "ost of the data would have to be suppressed, because the difference from your result of Wed 18 Nov, 11:10 could identify a few patients"
+	const reason = "oo much of the data would have to be suppressed, because the difference from your result of Wed 18 Nov, 11:10 could identify a few patients"
 	checkError(t, err, cli.Refused, "error: plan the query: refused by disclosure control: overlaps query "+shortID(first)+"\n",
-		"cause: m"+reason+"; nothing was decrypted", "next:  open that one: statnet report "+shortID(first)+", or query from Wed 18 Nov, 11:10 on\n")
-	onPage(t, err, "M"+reason)
-	must.Equal(t, explain.Page(err).Next, "open that one on the Results page, or query from Wed 18 Nov, 11:10 on")
+		"cause: t"+reason+"; nothing was decrypted", "next:  query cohort ward-a from Wed 18 Nov, 11:10 on\n") // this computer does not have the result
+	onPage(t, err, "T"+reason)
+
+	must.OK(t, q.storeFile(first, QueryName, w.L.Leaves[w.L.Query(first).Leaf]))
+	err = q.planError(t.Context(), w.L.Query(first).Record, refusalBeside(first))
+	checkError(t, err, cli.Refused, "next:  open your earlier result: statnet report "+shortID(first)+"; or query cohort ward-a from")
+	must.Equal(t, explain.Page(err).Open, fmt.Sprintf("%x", first))
 }
 
 // TestHowToLiftTheRestriction covers two unproven results from before protocol version 6. The

@@ -23,12 +23,28 @@ func daysOf(grain config.Duration) int64 {
 	return 0
 }
 
+func isHourly(s stat.Statistic) bool { return s == series || s == stat.Profile }
+
+// FitsGrain reports whether a rule's grain allows the request's statistic for a window of some length that
+// ends now, at every time of day.
+func (a Request) FitsGrain(grain config.Duration, length time.Duration) bool {
+	switch {
+	case a.Spec.Statistic == stat.Course:
+		return grain <= config.DefaultGrain
+	case isHourly(a.Spec.Statistic) && grain.CommonStep(hour) != hour:
+		return false
+	}
+	a.EndsNow = true
+	_, err := a.onGrain(Window{record.WindowGrain, record.WindowGrain + int64(length/time.Second)}, grain) // loses most at its start
+	return err == nil
+}
+
 // onGrain returns the window that a rule's grain allows in place of w, the request's window in whole epochs.
 func (a Request) onGrain(w Window, grain config.Duration) (Window, error) {
 	g := daysOf(grain)
-	switch isHourly := a.Spec.Statistic == series || a.Spec.Statistic == stat.Profile; {
+	switch {
 	case g == 0:
-	case isHourly:
+	case isHourly(a.Spec.Statistic):
 		return Window{}, failure.New(failure.HoursNotAllowed{Statistic: string(a.Spec.Statistic), Grain: grain})
 	case a.EndsNow && w.To-w.From >= g:
 		to := w.To / g * g

@@ -152,7 +152,7 @@ func (q *Querier) planError(ctx context.Context, rec *record.Query, err error) e
 		return tooFew
 	}
 	if r.Rule == "P3" {
-		return failure.Wrap(failure.TooFewOthers{Refusal: factsOf(planning, r), Allowed: q.allowedQuery()}, err)
+		return failure.Wrap(failure.TooFewOthers{Refusal: factsOf(planning, r)}, err)
 	}
 	return q.refusalError(planning, err)
 }

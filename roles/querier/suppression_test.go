@@ -8,6 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/roles/querier/explain"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 )
@@ -78,7 +79,8 @@ func TestTooFewOthers(t *testing.T) {
 	w, q := newFakeCluster(t)
 	err := q.planError(t.Context(), w.L.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Text: "refused by policy P3: all but 2 of these patients may be asked about by name: ask about those"})
 	checkError(t, err, cli.Refused, "cause: P3: all but 2 of these")
-	onPage(t, err, "All but 2 of these patients may be asked about by name: ask about those")
+	onPage(t, err, "All but 2 of these patients may be asked about by name")
+	must.Equal(t, explain.Page(err).Next, "ask about those")
 	err = q.planError(t.Context(), w.L.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Text: "refused by policy P3: "})
 	checkError(t, err, cli.Refused, "cause: P3") // by a verifier that gives no reason
 	onPage(t, q.planError(t.Context(), w.L.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P3", Text: "über"}), "Über")

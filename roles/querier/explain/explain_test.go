@@ -135,5 +135,5 @@ func TestThePageNamesTheMinimumThatWorks(t *testing.T) {
 	k := failure.TooFewCounted{Patients: 11, Minimum: 12, Own: &failure.OwnMinimum{Minimum: 12, PolicyMinimum: 10}, Flags: failure.Flags{"--stat patients"}}
 	must.Contains(t, tooFewCounted(k).page.Next, "wait if a recording is still to come", "enter 11 under")
 	k.Flags = failure.Flags{"--stat mean"}
-	must.Equal(t, tooFewCounted(k).page.Next, chooseAnother)
+	must.Equal(t, tooFewCounted(k).page.Next, chooseMore)
 }

@@ -46,7 +46,7 @@ func areGoneForGood(k failure.NoResult) bool {
 func tooFewForMinimum(m failure.OwnMinimum) wording {
 	return wording{
 		terminal: Text{What: fmt.Sprintf("plan the query: too few patients for --min-cohort %d", m.Minimum)},
-		page:     Text{What: pageRules["P3"], Next: chooseAnother},
+		page:     pageRules["P3"],
 	}
 }
 

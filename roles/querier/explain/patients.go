@@ -118,10 +118,14 @@ func usedUp(k failure.UsedUp) wording {
 			}
 		}
 	}
-	return wording{
+	w := wording{
 		terminal: Text{What: operation + ": " + refusedOverlap + ": overlaps query " + shortID(k.Earlier.ID), Cause: reason + notDecrypted, Next: typed},
 		page:     Text{What: report.Capitalise(reason), Next: next},
 	}
+	if k.Instead != nil {
+		return w.advisingInstead(*k.Instead, k.Whose)
+	}
+	return w
 }
 
 // orOpen returns the alternative of getting the earlier result. One that was tallied but not decrypted needs a repeat.

@@ -33,8 +33,12 @@ func aboutPolicy(kind failure.Kind, _ error) wording {
 	case failure.PolicyRefusal:
 		return policyRefusal(k)
 	case failure.TooFewOthers:
-		w := policyRefusal(failure.PolicyRefusal{Refusal: k.Refusal, Allowed: k.Allowed})
-		w.page.What = cmp.Or(report.Capitalise(k.Reason), w.page.What) // the verifier's text suits the dashboard
+		w := policyRefusal(failure.PolicyRefusal{Refusal: k.Refusal})
+		cause, next, hasAdvice := strings.Cut(k.Reason, ": ") // the verifier's text suits the dashboard
+		w.page.What, w.page.Cause = cmp.Or(report.Capitalise(cause), w.page.What), ""
+		if hasAdvice {
+			return w.advising(next)
+		}
 		return w
 	case failure.StaysRefused:
 		w := policyRefusal(failure.PolicyRefusal{Refusal: k.Refusal})
@@ -75,12 +79,12 @@ func aboutTrendRules(kind failure.Kind) wording {
 		cause := fmt.Sprintf("no rule lets %s see the %s of %s", k.Grant.Querier, statistic, report.ListNames(k.Patients))
 		return wording{
 			terminal: Text{What: what, Cause: cause, Next: fmt.Sprintf("query %s, or %s", report.ListNames(k.Granted), adviseGrant(k.Grant))},
-			page:     Text{What: pageRules["P2"], Next: chooseAnother},
+			page:     pageRules["P2"],
 		}
 	case failure.SeveralRules:
 		return wording{
 			terminal: Text{What: what, Cause: "no single rule names all of these patients, and a query must fit one rule", Next: "query those of one rule: " + report.PatientFlags(k.Example)},
-			page:     Text{What: pageRules["P2"], Next: chooseAnother},
+			page:     pageRules["P2"],
 		}
 	}
 	return wording{}
@@ -89,30 +93,57 @@ func aboutTrendRules(kind failure.Kind) wording {
 const couldIdentify = "Together with earlier results, this one could identify a few patients"
 
 // pageRules words the refusal by each policy rule for the dashboard.
-var pageRules = map[string]string{
-	"P0": "This is more than one query can cover",
-	"P1": "The policy does not allow you this query",
-	"P2": "The policy does not allow you this query about these patients",
-	"P3": "Too few patients would be in the result",
-	"P4": "The policy allows results about whole hours or days only, and this time begins or ends between them",
-	"P5": couldIdentify,
-	"P6": "You have run the same query too often",
-	"P8": "No query can run until the operators have made a new key",
-	"P9": "This is about a time of which nothing is proven",
+var pageRules = map[string]Text{
+	"P0": {What: "This is more than one query can cover", Next: "choose a shorter period or fewer patients"},
+	"P1": {What: "The policy does not allow you this query", Next: chooseAllowed},
+	"P2": {What: "The policy does not allow you this query about these patients", Next: chooseAllowed},
+	"P3": {What: "Too few patients would be in the result", Next: chooseMore},
+	"P4": {What: "The policy allows results about whole hours or days only, and this time begins or ends between them", Next: "enter a period of whole hours or days"},
+	"P5": {What: couldIdentify, Next: anotherTime},
+	"P6": {What: "You have run this query for these patients and this period as often as the policy allows", Next: anotherTime},
+	"P8": {What: "No query can run until the servers have made a new key", Next: "repeat the query in a minute; if it is refused again, tell the operator"},
+	"P9": {What: "This is about a time of which nothing is proven", Next: "query a later time"},
 }
 
+// policyEnded is part of the ledger's refusal P1 under a policy that has expired.
+const policyEnded = " ended at "
+
 func policyRefusal(k failure.PolicyRefusal) wording {
-	w := wording{
-		terminal: Text{What: k.Operation + ": refused by policy", Cause: reasonOf(k.Refusal), Next: suggest(k.Allowed)},
-		page:     Text{What: pageRules[k.Rule], Next: chooseAnother},
-	}
-	if k.Grant != nil {
-		w.terminal.Next += "; or " + adviseGrant(*k.Grant)
-	}
-	if w.page.What == "" { // a newer verifier knows more rules
-		w.page.What, w.page.Cause = "The policy refuses this query", w.terminal.Cause
+	page, isKnown := pageRules[k.Rule]
+	w := wording{Text{What: k.Operation + ": refused by policy", Cause: reasonOf(k.Refusal), Next: page.Next}, page}
+	switch lacksRule := k.Rule == "P1" || k.Rule == "P2"; {
+	case k.Rule == "P1" && strings.Contains(k.Reason, policyEnded):
+		w.page.What = "The access policy has expired"
+		w = w.advising("ask an operator to have the policy renewed")
+	case lacksRule && k.Grant != nil:
+		w.terminal.Next = suggest(k.Allowed) + "; or " + adviseGrant(*k.Grant)
+		w.page.Cause = fmt.Sprintf("No rule gives you “%s” of %s", report.NameOf(k.Grant.Spec.Statistic, k.Grant.Spec.Signal), describeGranted(*k.Grant))
+	case lacksRule:
+		w.terminal.Next = suggest(k.Allowed)
+	case k.Allowed.Repeats != nil: // in research, another time may cut the recordings
+		w = w.openingOr(k.Stored, otherPatients)
+		w.terminal.Next = suggest(k.Allowed)
+	case k.Rule == "P6":
+		w = w.openingOr(k.Stored, anotherTime)
+	case k.Rule == "P3":
+		w.terminal.Next = "query more patients or another time; statnet status shows whether every gateway is online"
+		fallthrough
+	case k.Rule == "P0", k.Rule == "P9":
+		cause, _, _ := strings.Cut(k.Reason, " (statnet")
+		w.page.Cause = report.Capitalise(cause)
+	case !isKnown: // a newer verifier knows more rules
+		w.terminal.Next = suggest(k.Allowed)
+		w.page = Text{What: "The policy refuses this query", Cause: w.terminal.Cause, Next: askForPermission}
 	}
 	return w
+}
+
+// describeGranted names the patients of a right.
+func describeGranted(g failure.Grant) string {
+	if g.Cohort != "" {
+		return "cohort " + g.Cohort
+	}
+	return cmp.Or(report.ListNames(g.Patients), "these patients")
 }
 
 // reasonOf returns the text of a refusal after its policy code.
@@ -138,38 +169,44 @@ func formerPatient(k failure.FormerPatient) wording {
 const refusedOverlap = "refused by disclosure control"
 
 func overlap(k failure.Overlap) wording {
-	operation, effect := "plan the query", "most of the data would have to be suppressed, because "
+	operation, effect := "plan the query", "too much of the data would have to be suppressed, because "
 	if k.Ended != nil {
 		operation, effect = describeEnd(k.Ended), ""
 	}
 	reason := fmt.Sprintf("%s%sthe difference from %s could identify a few patients", describeOffline(k.Offline), effect, k.Earlier)
-	typed, clicked := adviseOnOverlap(k)
-	return wording{
-		terminal: Text{
-			What:  operation + ": " + refusedOverlap + ": overlaps query " + shortID(k.EarlierID),
-			Cause: reason + "; nothing was decrypted, and no budget was spent",
-			Next:  typed,
-		},
-		page: Text{What: report.Capitalise(reason), Next: clicked},
+	w := wording{
+		terminal: Text{What: operation + ": " + refusedOverlap + ": overlaps query " + shortID(k.EarlierID), Cause: reason + "; nothing was decrypted, and no budget was spent"},
+		page:     Text{What: report.Capitalise(reason)},
 	}
+	if k.Lift != nil {
+		w = w.advising(k.Lift.Advice())
+		w.terminal.Next += ": " + k.Lift.Command()
+		return w
+	}
+	var ways []string
+	if len(k.Offline) > 0 {
+		ways = append(ways, "repeat the query when "+strings.Join(k.Offline, " and ")+" can answer")
+	}
+	return w.advisingInstead(k.Instead, k.Earlier, ways...)
 }
 
-// adviseOnOverlap returns what the querier can do instead, in the terminal and in the dashboard: lift the
-// restriction by older results, open the earlier result, query later data, or wait for absent gateways.
-func adviseOnOverlap(k failure.Overlap) (typed, clicked string) {
-	if k.Lift != nil {
-		return k.Lift.Advice() + ": " + k.Lift.Command(), k.Lift.Advice()
+// advisingInstead lists some ways to a result, and then those that an earlier result leaves open.
+func (w wording) advisingInstead(i failure.Instead, earlier report.EarlierResult, ways ...string) wording {
+	if r := i.Repeat; r != nil {
+		ways = append(ways, fmt.Sprintf("query cohort %s from %s to %s", r.Cohort, report.FormatDayTime(timeOf(r.From)), report.FormatDayTime(timeOf(r.To))))
 	}
-	later := "query from " + report.FormatDayTime(k.Until) + " on"
-	others := ", or " + later
-	if len(k.Offline) > 0 {
-		others = ", " + later + ", or again when " + strings.Join(k.Offline, " and ") + " can answer"
+	later := fmt.Sprintf("query cohort %s from %s on", i.Cohort, report.FormatDayTime(i.From))
+	switch {
+	case i.From.IsZero():
+		later = otherPatients
+	case !i.Ready.IsZero():
+		later = "wait until " + report.FormatDayTime(i.Ready) + ", and then " + later
 	}
-	if k.Earlier.Own && !k.Earlier.IsUnopened {
-		return "open that one: " + reportCommand(k.EarlierID) + others, "open that one on the Results page" + others
+	ways = append(ways, later)
+	if i.Repeat == nil && !earlier.Own && !earlier.IsUnopened {
+		ways = append(ways, "ask "+earlier.Querier+" for that result")
 	}
-	repeat := "repeat exactly the query of " + k.Earlier.Querier + others
-	return repeat, repeat
+	return w.openingOr(i.Stored, strings.Join(ways, "; or "))
 }
 
 func describeOffline(gateways []string) string {

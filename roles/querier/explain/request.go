@@ -17,6 +17,7 @@ func aboutRequest(kind failure.Kind, cause error) wording {
 	case failure.WindowRequired:
 		w := usage("%s: required, or %s and %s, e.g. %s", Arg{Name: "window"}, Arg{Name: "from"}, Arg{Name: "to"}, Arg{Name: "window", Value: "24h"})
 		if len(k.Live) > 0 {
+			w.page = Text{What: "These patients are still being recorded, so there are no whole recordings yet", Next: "choose a period that has ended, or enter one"}
 			return w.because("only a study of files needs no window, and live patches record at " + strings.Join(k.Live, ", ") + "; " + notSent)
 		}
 		return w
@@ -108,7 +109,7 @@ func minCohortTooLarge(k failure.MinCohortTooLarge) wording {
 			Cause: "no result could meet --min-cohort; " + notSent,
 			Next:  "query a larger cohort, or give a smaller --min-cohort",
 		},
-		page: Text{What: fmt.Sprintf("The query requires %d patients, and only %d could be in its result", k.Minimum, k.Patients), Next: chooseAnother},
+		page: Text{What: fmt.Sprintf("The query requires %d patients, and only %d could be in its result", k.Minimum, k.Patients), Next: "enter a smaller minimum, or leave that field empty"},
 	}
 }
 

@@ -51,7 +51,7 @@ func tooFewCounted(k failure.TooFewCounted) wording {
 		cause += "; not included: " + report.ListNames(k.Own.Absent)
 	}
 	const waitOr = "wait if a recording is still to come; otherwise "
-	next, page := waitOr, Text{What: pageRules["P3"], Next: chooseAnother}
+	next, page := waitOr, pageRules["P3"]
 	if k.IsForecast {
 		next = "wait if statnet status shows a gateway that is offline or importing, or if a recording is still to come; otherwise "
 	}

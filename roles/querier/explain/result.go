@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -18,6 +19,7 @@ const (
 	nothingRecorded = "Nothing was recorded at that time"
 	nothingReadable = "No recording of that time can be read"
 	noHeartbeats    = "plan the query: no heartbeats in this window"
+	spareBudget     = "query other patients, or again after midnight UTC, or ask an operator for a higher budget in the policy"
 	notDecrypted    = "; nothing was decrypted"
 )
 
@@ -188,6 +190,10 @@ func cohortTooSmall(k failure.NoResult) wording {
 	if k.OwnMinimum != nil {
 		w.terminal.Cause = describeMinimum(*k.OwnMinimum, patients, "accepted") + notDecrypted
 	}
+	absent := describeAbsent(k.Excluded)
+	if absent != "" {
+		w.page.What = report.Capitalise(absent) + ". " + w.page.What
+	}
 	switch {
 	case record.AnyDeclined(k.Excluded, record.DeclinedImporting):
 		w.terminal.Cause += "; " + stillImporting
@@ -199,10 +205,35 @@ func cohortTooSmall(k failure.NoResult) wording {
 		w = w.advising("repeat the query when the missing patients can take part")
 		w.terminal.Next += "; " + whyAbsent
 		return w.offeringSmallerMinimum(*k.OwnMinimum, patients)
+	case record.AnyDeclined(k.Excluded, record.DeclinedBudget):
+		return w.advising(spareBudget)
+	case absent != "":
+		w.terminal.Cause = absent + ": " + w.terminal.Cause
+		w.terminal.Next, w.page.Next = "repeat the query when statnet status shows that every gateway is online and well", checkWardPage
+		return w
 	case record.AnyDeclined(k.Excluded, record.DeclinedNoData):
 		return w.advising("query more patients, or another time").showingPatches()
 	}
 	return w.advising("query more patients")
+}
+
+// describeAbsent names the gateways that may have heartbeats and are not in a sum, or returns "" if there are none.
+func describeAbsent(excluded []record.Excluded) string {
+	var sentences []string
+	for _, e := range excluded {
+		if e.Code != record.DeclinedNoData.Exclusion() {
+			what := cmp.Or(absences[e.Code], "gave no usable answer")
+			sentences = append(sentences, "gateway "+strings.TrimPrefix(e.Path, record.RoleGateway+"/")+" "+what)
+		}
+	}
+	return report.ListNames(sentences)
+}
+
+// absences words what an excluded gateway did.
+var absences = map[record.Code]string{
+	record.ExcludedMissing:               "did not answer",
+	record.DeclinedImporting.Exclusion(): "is still preparing its recordings",
+	record.DeclinedBudget.Exclusion():    "has patients who were queried too often today",
 }
 
 // noAnswers words a query without an accepted answer. It tells unresponsive gateways from those that declined.
@@ -223,7 +254,7 @@ func noAnswers(k failure.NoResult) wording {
 		w = w.advising(anotherTime).showingPatches()
 	case record.AnyDeclined(k.Excluded, record.DeclinedBudget):
 		w.terminal.Cause = "a gateway declined, because " + report.BudgetSpent
-		w = w.advising("query other patients, or again after midnight UTC, or ask an operator for a higher budget in the policy")
+		w = w.advising(spareBudget)
 	case unresponsive:
 		w.terminal.Cause = "no gateway answered in time"
 		w.terminal.Next = "statnet status"

@@ -29,7 +29,8 @@ type UsedUp struct {
 	Ended   *fsm.Query // the query, if it was registered and ended as too close
 	Earlier *fsm.Query
 	Whose   report.EarlierResult
-	Why     string // continues a sentence that begins with the earlier result; "" if the reason is not known
+	Why     string   // continues a sentence that begins with the earlier result; "" if the reason is not known
+	Instead *Instead // nil if the earlier result restricts every time of these patients
 	Flags   Flags
 }
 

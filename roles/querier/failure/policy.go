@@ -79,14 +79,14 @@ type PolicyRefusal struct {
 	refused
 	Refusal
 	Allowed Allowed
-	Grant   *Grant // nil if no grant would help
+	Grant   *Grant      // nil if no grant would help
+	Stored  record.Hash // the stored result of the same query; zero if there is none
 }
 
 // TooFewOthers is a cohort query that would reveal the few patients whom the querier may not name.
 type TooFewOthers struct {
 	refused
 	Refusal
-	Allowed Allowed
 }
 
 // StaysRefused is a query that the policy forbids because of its patients' stays.
@@ -142,7 +142,17 @@ type Overlap struct {
 	Ended     *fsm.Query // the query, if it was registered and ended as too close; nil if its plan was refused
 	EarlierID record.Hash
 	Earlier   report.EarlierResult
-	Until     time.Time    // the end of the earlier window
+	Instead   Instead
 	Offline   []string     // gateways that contributed to the earlier result and not to this query
 	Lift      *report.Lift // nil unless results from before ledger protocol version 6 are the cause
+}
+
+// Instead is what a querier can do about a query that an earlier result rules out.
+type Instead struct {
+	Stored record.Hash   // the earlier result, if this computer has it; otherwise zero
+	Repeat *record.Query // the earlier query, if it is another one and the querier may run it too
+
+	Cohort string
+	From   time.Time // no result has the cohort's patients from then on; zero in a study, whose recordings have ended
+	Ready  time.Time // from when a window that begins at From can be queried; zero if it can already
 }
