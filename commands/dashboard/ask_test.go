@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,12 +15,12 @@ import (
 // TestForm checks that the form offers what the policy allows, and parses its fields like flags.
 func TestForm(t *testing.T) {
 	c := &config.Cluster{Cohorts: []config.Cohort{{ID: "ward-a", Patients: []string{"p-1", "p-2", "p-3"}}}, Policy: []config.Rule{
-		{Querier: "dr-a", Statistics: []string{"mean", "arrhythmia"}, Cohorts: []string{"ward-a"}, MinCohort: 3, Purpose: "clinical"},
-		{Querier: "dr-b", Statistics: []string{"series"}, Patients: []string{"p-1", "p-10", "p-2"}},
+		{Querier: "dr-a", Statistics: []string{"mean", "arrhythmia"}, Signals: []string{"rr"}, Cohorts: []string{"ward-a"}, MinCohort: 3, Purpose: "clinical"},
+		{Querier: "dr-b", Statistics: []string{"series"}, Signals: []string{"rr"}, Patients: []string{"p-1", "p-10", "p-2"}},
 	}}
 	f := formOf(c, "dr-a")
-	f.selectChoices(nil)
-	if len(f.Cohorts) != 1 || f.Cohorts[0].Title != "Ward-a together" || len(f.Patients) != 0 || len(f.What) != 2 || f.What[1].Value != "mean" || f.Fewest != 3 || f.Purpose != "For treatment" {
+	f.selectChoices(nil, nil)
+	if len(f.Cohorts) != 1 || f.Cohorts[0].Title != "Ward-a together" || len(f.Patients) != 0 || len(f.What) != 3 || f.What[1].Value != "mean" || f.Fewest != 3 || f.Purpose != "For treatment" {
 		t.Errorf("dr-a is offered %+v", f)
 	}
 	if !f.What[0].Checked || f.What[1].Checked || !strings.Contains(f.sentenceCSS(), "form:has(#what1:checked) .what1") {
@@ -104,21 +105,34 @@ func TestATypedPeriodIncludesItsLastMinutes(t *testing.T) {
 	}
 }
 
+// formFor returns the form of a querier who has one rule about a cohort of three.
+func formFor(grain config.Duration, statistics ...string) form {
+	rule := config.Rule{Querier: "dr-a", Statistics: statistics, Signals: []string{"rr", "hr"}, Cohorts: []string{"all"}, Grain: grain}
+	return formOf(&config.Cluster{Cohorts: []config.Cohort{{ID: "all", Patients: []string{"p-1", "p-2", "p-3"}}}, Policy: []config.Rule{rule}}, "dr-a")
+}
+
 func TestTheFormNamesTheVariance(t *testing.T) {
-	all := statisticChoices(config.Statistics())
+	all := formFor(config.DefaultGrain, "mean", "variance", "summary", "arrhythmia", "profile", "course").What
 	must.Equal(t, len(all), len(commonStatistics))
 	must.Contains(t, all[0].Text, "RR variance")
 	must.Equal(t, all[1].Title, "RR variance")
-	must.Equal(t, hasChoice(statisticChoices([]string{"arrhythmia", "mean"}), "variance"), false)
+	must.Equal(t, hasChoice(formFor(config.DefaultGrain, "arrhythmia", "mean").What, "variance"), false)
 }
 
 func TestTheFormOffersWholeDaysToAQuerierWhoGetsNoOthers(t *testing.T) {
-	rule := config.Rule{Querier: "res", Statistics: []string{"variance", "profile"}, Grain: config.Duration(24 * time.Hour)}
-	f := formOf(&config.Cluster{Policy: []config.Rule{rule}}, "res")
+	f := formFor(config.Duration(24*time.Hour), "variance", "profile")
 	must.Equal(t, []string{f.Times[0].Title, f.Times[1].Title}, []string{"Last whole day", "Last 3 whole days"})
 	must.Equal(t, hasChoice(f.What, "profile"), false)
-	rule.Grain = config.DefaultGrain
-	f = formOf(&config.Cluster{Policy: []config.Rule{rule}}, "res")
-	must.Equal(t, f.Times[0].Title, "Last 24 hours")
+	f = formFor(config.DefaultGrain, "variance", "profile")
+	must.Equal(t, []string{f.Times[0].Title, f.Times[1].Title}, []string{"Last hour", "Last 24 hours"})
 	must.Equal(t, hasChoice(f.What, "profile"), true)
+}
+
+func TestWholeRecordingsArePreselectedOnlyOnceTheyHaveEnded(t *testing.T) {
+	rule := config.Rule{Querier: "res", Statistics: []string{"mean"}, Signals: []string{"rr"}, Cohorts: []string{"af"}, Purpose: "research"}
+	for isRecording, want := range map[bool]string{false: "whole", true: "24h"} {
+		f := formOf(&config.Cluster{Cohorts: []config.Cohort{{ID: "af"}}, Policy: []config.Rule{rule}}, "res")
+		f.selectChoices(nil, func(string) bool { return isRecording })
+		must.Equal(t, f.Times[slices.IndexFunc(f.Times, func(c choice) bool { return c.Checked })].Value, want)
+	}
 }

@@ -99,8 +99,6 @@ func TestNamesReplaceWholeIDsOnly(t *testing.T) {
 func TestTheFormOffersAFormerPatientWhileTheRightLasts(t *testing.T) {
 	rules := []config.Rule{{Former: []config.FormerPatient{{Patient: "p-2", Until: eightOClock}, {Patient: "p-2", Until: eightOClock.Add(-time.Hour)}}}}
 	for now, want := range map[time.Time]int{eightOClock.Add(-2 * time.Hour): 1, eightOClock.Add(-time.Second): 1, eightOClock: 0} {
-		var f form
-		f.addFormerPatients(rules, now)
-		must.Equal(t, len(f.Patients), want)
+		must.Equal(t, len(patientChoices(rules, now)), want)
 	}
 }

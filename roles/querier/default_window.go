@@ -46,6 +46,12 @@ func (q *Querier) completeWindow(ctx context.Context, ask Request) (Request, err
 	return ask, nil
 }
 
+// IsRecording reports whether a live patch records a member of a cohort, which then has no whole recordings.
+func (q *Querier) IsRecording(ctx context.Context, cohort string) bool {
+	q.refreshPolicy()
+	return len(q.liveGateways(ctx, cohort)) > 0
+}
+
 // liveGateways returns the gateways of a cohort that have a live patch, by their servers' status. Nothing is known of
 // one that is offline, but research has no result without it.
 func (q *Querier) liveGateways(ctx context.Context, cohort string) (ids []string) {

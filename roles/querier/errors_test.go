@@ -28,7 +28,7 @@ func TestRefusalsHaveAnExitCode(t *testing.T) {
 		{&fsm.Refusal{Code: fsm.UnknownSigner, Text: "no such querier"}, cli.NotAuthorised, "cause: no such querier\nnext:  ask an operator of the cluster to enrol querier dr-a"},
 		{&fsm.Refusal{Code: fsm.BadSignature}, cli.NotAuthorised, "not authorised"},
 		{&fsm.Refusal{Code: fsm.WrongRole}, cli.NotAuthorised, "not authorised"},
-		{&fsm.Refusal{Code: fsm.PolicyRule, Rule: "P6", Text: "asked 32 times"}, cli.Refused, "ask: refused by policy\ncause: P6: asked 32 times\nnext:  query another time"},
+		{&fsm.Refusal{Code: fsm.PolicyRule, Rule: "P6", Text: "asked 32 times"}, cli.Refused, "ask: refused by policy\ncause: P6: asked 32 times\nnext:  query another period"},
 		{&fsm.Refusal{Code: fsm.Late, Text: string(fsm.Late) + ": too late"}, cli.Unavailable, "cause: too late\nnext:  statnet status"},
 		{errors.New("disk full"), cli.Unexpected, "ask: disk full"},
 	} {
@@ -43,7 +43,7 @@ func TestRulesInPlainWords(t *testing.T) {
 	q.Cluster = &config.Cluster{}
 	for rule, want := range map[string]explain.Text{
 		"P0":  {What: "This is more than one query can cover", Cause: "The sums could overflow", Next: "choose a shorter period or fewer patients"},
-		"P6":  {What: "You have run this query for these patients and this period as often as the policy allows", Next: "query another time"},
+		"P6":  {What: "You have run this query for these patients and this period as often as the policy allows", Next: "query another period"},
 		"P99": {What: "The policy refuses this query", Cause: "P99: the sums could overflow", Next: "ask an operator for permission"},
 	} {
 		err := q.refusalError("ask", &fsm.Refusal{Code: fsm.PolicyRule, Rule: rule, Text: "the sums could overflow"})

@@ -37,6 +37,21 @@ func TestOverlapIsExplained(t *testing.T) {
 	must.Equal(t, explain.Page(err).Open, fmt.Sprintf("%x", first))
 }
 
+// TestAnOverlapAdvisesOnlyARepeatThatIsAllowedAndDiffers: this computer does not have the earlier result.
+func TestAnOverlapAdvisesOnlyARepeatThatIsAllowedAndDiffers(t *testing.T) {
+	const repeat = "query cohort ward-a from Wed 18 Nov, 10:10 to Wed 18 Nov, 11:10"
+	w, q, first := answeredBefore(t)
+	adviceOn := func(rec *record.Query) string {
+		return explain.Page(q.planError(t.Context(), rec, refusalBeside(first))).Next
+	}
+	shorter := *w.L.Query(first).Record
+	shorter.To -= record.WindowGrain
+	must.Contains(t, adviceOn(&shorter), repeat)
+	must.Lacks(t, adviceOn(w.L.Query(first).Record), repeat)
+	shorter.Statistic = string(stat.Median) // which the policy does not grant
+	must.Lacks(t, adviceOn(&shorter), repeat)
+}
+
 // TestHowToLiftTheRestriction covers two unproven results from before protocol version 6. The
 // refusal and the note on a trimmed result must give one command, which the policy allows and which
 // covers both.

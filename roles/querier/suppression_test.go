@@ -11,6 +11,7 @@ import (
 	"statnet/roles/querier/explain"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // answeredBefore returns a ward with an earlier result of dr-a about the hour up to 11:10.

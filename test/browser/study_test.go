@@ -35,19 +35,40 @@ func startStudy(t *testing.T) string {
 name: study.example
 host: 127.0.0.1
 proofs: manual
-queriers: [{id: res}]
+queriers: [{id: res}, {id: dr-a}]
 gateways: [{id: gw-1, patches: [%s]}]
 cohorts: [{id: af, patients: [%s]}]
-policy: [{querier: res, statistics: [patients], signals: [rr], cohorts: [af], min_cohort: 10, purpose: research}]
+policy:
+  - {querier: res, statistics: [patients], signals: [rr], cohorts: [af], min_cohort: 10, purpose: research}
+  - {querier: dr-a, statistics: [mean, course], signals: [rr], cohorts: [af], patients: [%[2]s], min_cohort: 3, purpose: clinical}
 `, strings.Join(patches, ", "), strings.Join(patients, ", ")))
 	dir = filepath.Join(dir, "study")
 	runUp(t, "have caught up", "-f", file, "--dir", dir, "--base-port", "17800")
 	return dir
 }
 
+// followsTheChoices checks that a statistic which the policy allows only for one patient cannot be run for a cohort.
+func followsTheChoices(b *nurse) {
+	const trend, run = "input[value=course]", "form.two .btn"
+	isVisible := func(selector string) bool {
+		return get(b.tab, "look at "+selector, chromedp.Evaluate[bool](fmt.Sprintf(`document.querySelector(%q).checkVisibility({visibilityProperty: true})`, selector)))
+	}
+	b.open("/ask")
+	must.Equal(b.T, []bool{isVisible(trend), isVisible(run)}, []bool{false, true})
+	b.tick("details.or summary")
+	b.tick(`input[value="patient p1"]`)
+	b.tick(trend)
+	must.Equal(b.T, []bool{isVisible(run), isVisible("p.refused")}, []bool{true, false})
+	b.tick(`input[value="cohort af"]`)
+	must.Equal(b.T, []bool{isVisible(run), isVisible("p.refused")}, []bool{false, true})
+	b.look("ask-refused")
+}
+
 // TestAResearcherQueriesACohort follows a query without a window from its confirmation to its CSV.
 func TestAResearcherQueriesACohort(t *testing.T) {
-	b := signIn(t, startStudy(t), "res", "")
+	study := startStudy(t)
+	followsTheChoices(signIn(t, study, "dr-a", ""))
+	b := signIn(t, study, "res", "")
 	b.open("/ask")
 	b.shows(".say", "of af, over their whole recordings")
 	b.tick("details.or summary")

@@ -100,7 +100,7 @@ var pageRules = map[string]Text{
 	"P3": {What: "Too few patients would be in the result", Next: chooseMore},
 	"P4": {What: "The policy allows results about whole hours or days only, and this time begins or ends between them", Next: "enter a period of whole hours or days"},
 	"P5": {What: couldIdentify, Next: anotherTime},
-	"P6": {What: "You have run this query for these patients and this period as often as the policy allows", Next: anotherTime},
+	"P6": {What: "You have run this query for these patients and this period as often as the policy allows", Next: "query another period"},
 	"P8": {What: "No query can run until the servers have made a new key", Next: "repeat the query in a minute; if it is refused again, tell the operator"},
 	"P9": {What: "This is about a time of which nothing is proven", Next: "query a later time"},
 }
@@ -124,7 +124,7 @@ func policyRefusal(k failure.PolicyRefusal) wording {
 		w = w.openingOr(k.Stored, otherPatients)
 		w.terminal.Next = suggest(k.Allowed)
 	case k.Rule == "P6":
-		w = w.openingOr(k.Stored, anotherTime)
+		w = w.openingOr(k.Stored, page.Next)
 	case k.Rule == "P3":
 		w.terminal.Next = "query more patients or another time; statnet status shows whether every gateway is online"
 		fallthrough
