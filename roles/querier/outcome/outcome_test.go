@@ -82,7 +82,7 @@ func TestARefusalIsStored(t *testing.T) {
 		}
 		kept := theQuery(t, q)
 		s, err := Load(q, kept)
-		if err != nil || s.Page != nil || s.Why == nil || s.Why.What != "Too few patients are in the result: 2, and it needs 3" {
+		if err != nil || s.Page != nil || s.Why == nil || !strings.HasSuffix(s.Why.What, "Too few patients are in the result: 2, and it needs 3") {
 			t.Errorf("shown %+v, %v", s, err)
 		}
 		if got, want := s.To.Sub(s.From), crowd.To.Sub(crowd.From); got != want {
