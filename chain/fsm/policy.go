@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"time"
 
 	"statnet/chain/record"
@@ -24,6 +25,14 @@ type PolicyEntry struct {
 
 // Policy returns the policy in force. QUERY key 13 names its leaf.
 func (s *State) Policy() PolicyEntry { return s.d.Policy }
+
+// PolicyNumbered returns the policy with a sequence number, and reports whether the ledger has it.
+func (s *State) PolicyNumbered(seq uint64) (PolicyEntry, bool) {
+	if i := slices.IndexFunc(s.d.Policies, func(p PolicyEntry) bool { return p.Seq == seq }); i >= 0 {
+		return s.d.Policies[i], true
+	}
+	return s.d.Policy, s.d.Policy.Seq == seq
+}
 
 // validatePolicy validates a POLICY, which replaces the policy document. Queries that are already
 // registered keep the old one.

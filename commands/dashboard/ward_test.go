@@ -29,7 +29,7 @@ func TestOnlyTheSignedInPageSigns(t *testing.T) {
 	must.Contains(t, b.page(sign+"?officer=dpo-1"), "There is no such page")
 	code, page = b.post(sign, form)
 	must.Equal(t, code, http.StatusNotFound)
-	must.Contains(t, page, "Nothing was signed just now.")
+	must.Contains(t, page, "This change is no longer open")
 }
 
 func TestADoctorsDashboardAdmitsNobody(t *testing.T) {

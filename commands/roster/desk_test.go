@@ -1,15 +1,21 @@
 package roster
 
 import (
-	"os"
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
+	"statnet/chain/fsm"
+	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/health"
 	"statnet/roles/node/strap"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 func admissionOf(patient string, n strap.Number) Request {
@@ -23,8 +29,23 @@ func (h *strapHome) preview(r Request) *Change {
 	return shown
 }
 
-func (h *strapHome) sign(shown *Change, officer string) (bool, error) {
-	return h.desk.Sign(h.t.Context(), shown, fsmtest.Signer("officer/"+officer))
+// stored returns a change as it now stands.
+func (h *strapHome) stored(shown *Change) *Change {
+	h.t.Helper()
+	all, err := h.desk.Changes()
+	must.OK(h.t, err)
+	return all[slices.IndexFunc(all, func(c *Change) bool { return c.Fingerprint == shown.Fingerprint })]
+}
+
+// sign does what a press of the page's button does, and reports whether the ledger has taken the change.
+func (h *strapHome) sign(shown *Change, officer string) (isTaken bool, err error) {
+	if c := h.stored(shown); c.Stage != Taken {
+		err = h.desk.Sign(h.t.Context(), c, fsmtest.Signer("officer/"+officer))
+	}
+	if c := h.stored(shown); c.Stage == Undecided {
+		err = h.desk.Submit(h.t.Context(), c)
+	}
+	return h.stored(shown).Stage == Taken, err
 }
 
 func (h *strapHome) mustSign(shown *Change, officer string, wantInForce bool) {
@@ -96,23 +117,64 @@ func TestOfficersSignInTurnAtTheDesk(t *testing.T) {
 	h.mustSign(shown, "dpo-1", false)
 	h.Cut(3_600_000)
 
-	h.desk = &Desk{ledger: h.desk.ledger, folder: h.desk.folder} // the service has restarted
-	waiting, err := h.desk.Waiting(t.Context())
-	must.OK(t, err)
-	must.Equal(t, len(waiting), 1)
-	must.Equal(t, waiting[0].Signed, ids("officer/dpo-1"))
+	h.desk = &Desk{ledger: h.desk.ledger, followed: h.desk.followed, folder: h.desk.folder} // the service has restarted
+	must.Equal(t, h.stored(shown).Signed, ids("officer/dpo-1"))
 	must.Equal(t, h.preview(admissionOf("p-0010", 1)).Fingerprint, shown.Fingerprint)
+	_, err := h.desk.Preview(t.Context(), admissionOf("p-0010", 2))
+	wantReport(t, err, cli.Usage, "an officer has signed another change for p-0010")
 	other := h.preview(Request{Action: Discharge, Patient: "p-0001"})
-	wantLines(t, linesWith("! a change", other.Lines), "! a change for p-0010 awaits a signature: whichever is completed first cancels the other")
+	wantLines(t, linesWith("! a change", h.stored(other).Lines), "! a change for p-0010 is signed but not finished: whichever is completed first cancels the other")
 	h.mustSign(other, "dpo-1", false)
 
-	h.mustSign(waiting[0], "dpo-2", true)
-	waiting, err = h.desk.Waiting(t.Context())
-	must.OK(t, err)
-	must.Equal(t, len(waiting), 0)
-	left, err := os.ReadDir(h.desk.folder)
-	must.OK(t, err)
-	must.Equal(t, len(left), 0)
+	h.mustSign(shown, "dpo-2", true)
+	h.edit(func(c *config.Cluster) { must.OK(t, strap.Lend(c, 2, "p-0010")) }) // a later policy changes neither verdict
+	must.Equal(t, h.stored(shown).Stage, Taken)
+	dropped := h.stored(other)
+	must.Equal(t, dropped.Stage, Dropped)
+	must.Equal(t, dropped.Patient, "p-0001")
+	must.Equal(t, dropped.Action, Discharge)
+}
+
+func TestOnlyTheLedgersRefusalReopensASignedChange(t *testing.T) {
+	h := newStrapHome(t, oneOfficer, treating)
+	shown := h.preview(admissionOf("p-0010", 1))
+	for _, tt := range []struct {
+		answer error
+		want   Stage
+	}{
+		{&fsm.Refusal{Code: fsm.WrongPhase}, Open},
+		{context.DeadlineExceeded, Undecided},
+	} {
+		h.desk.ledger.submit = func(context.Context, []byte) (uint64, error) {
+			must.Equal(t, h.stored(shown).Stage, Undecided)
+			return 0, tt.answer
+		}
+		_, err := h.sign(shown, "dpo-1")
+		must.Is(t, err, tt.answer)
+		must.Equal(t, h.stored(shown).Stage, tt.want)
+	}
+}
+
+func TestACopyOfTheLedgerThatIsBehindDecidesNothing(t *testing.T) {
+	h := newStrapHome(t, oneOfficer, treating)
+	h.mustRun(dischargePatient("p-0001", 0))
+	shown := h.preview(admissionOf("p-0010", 1))
+	h.desk.followed = living{newStrapHome(t, oneOfficer, treating).Ledger}
+	must.Equal(t, h.stored(shown).Stage, Undecided)
+}
+
+func TestADamagedChangeIsReportedAndStopsNoOther(t *testing.T) {
+	h := newStrapHome(t, oneOfficer, treating)
+	testkit.Write(t, h.desk.fileOf(h.preview(admissionOf("p-0010", 1))), "{")
+	h.preview(admissionOf("p-0011", 2))
+	all, err := h.desk.Changes()
+	must.Contains(t, fmt.Sprint(err), "is not a proposal")
+	must.Equal(t, len(all), 1)
+}
+
+func TestTheKeysOfAStoredChangeStay(t *testing.T) {
+	testkit.StoredKeys(t, "testdata/stored-keys.txt", "json", map[string]reflect.Type{"desk": reflect.TypeFor[deskEntry]()})
+	must.Equal(t, []Action{Admit, ChangeStrap, Move, Discharge}, []Action{0, 1, 2, 3})
 }
 
 func TestTheDeskWarnsOfECGThatWasNotTicked(t *testing.T) {
@@ -121,6 +183,6 @@ func TestTheDeskWarnsOfECGThatWasNotTicked(t *testing.T) {
 		r := admissionOf("p-0010", 1)
 		must.Equal(t, len(linesWith("! dr-a gets the ECG", h.preview(r).Lines)), 0)
 		r.ECG = nil
-		must.Equal(t, len(linesWith("! dr-a gets the ECG", h.preview(r).Lines)), want)
+		must.Equal(t, len(linesWith("! dr-a gets the ECG", h.stored(h.preview(r)).Lines)), want)
 	}
 }

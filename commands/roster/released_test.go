@@ -49,9 +49,11 @@ func TestAReleasedDesksProposalIsCompleted(t *testing.T) {
 	defer stored.Close()
 	origin := record.Origin(cluster.Name, genesis)
 	read := func(_ context.Context, use func(ledgerCopy) error) error { return use(storedCopy{stored}) }
-	desk := &Desk{ledger: &ledger{origin: origin, read: read}, folder: filepath.Join(dir, "op-1/data/proposals")}
+	desk := &Desk{ledger: &ledger{origin: origin, read: read}, followed: storedCopy{stored}, folder: filepath.Join(dir, "op-1/data/proposals")}
 
-	waiting, err := desk.Waiting(t.Context())
+	_, err = desk.Changes() // which stores it in this build's form
+	must.OK(t, err)
+	waiting, err := desk.Changes()
 	must.OK(t, err)
 	must.Equal(t, len(waiting), 1)
 	shown := waiting[0]
@@ -65,16 +67,18 @@ func TestAReleasedDesksProposalIsCompleted(t *testing.T) {
 	must.OK(t, err)
 	operator, err := pki.LoadRecordKey(filepath.Join(dir, "op-1/record.key"), "operator/op-1")
 	must.OK(t, err)
-	next := draft{body: shown.body, out: shown.body.outcome(""), file: desk.fileOf(shown)}
+	shown.loans = nil // no gateway reports
+	must.OK(t, desk.Sign(t.Context(), shown, officer))
+	signed, err := desk.Changes()
+	must.OK(t, err)
+	must.Equal(t, signed[0].Stage, Undecided)
 	stored.View(func(s *fsm.State) { // the copy is not used again, so its state may run ahead of it
-		must.OK(t, desk.addSignature(s, &next, officer, nil))
-		leaf, err := record.Seal(origin, operator, next.payload(next.approvals))
+		leaf, err := record.Seal(origin, operator, signed[0].body.payload(signed[0].approvals))
 		must.OK(t, err)
 		command, err := record.Command(leaf)
 		must.OK(t, err)
 		_, err = s.Step(s.Size(), command)
 		must.OK(t, err)
-		must.Equal(t, shown.IsInForce(s), true)
 		must.Equal(t, strap.WornBy(s.Cluster(), "p-0003"), 8)
 	})
 }

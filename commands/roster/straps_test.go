@@ -35,7 +35,7 @@ func newStrapHome(t *testing.T, o fsmtest.Options, rules ...string) *strapHome {
 	h := &strapHome{policyLedger: newWardOf(t, o, rules...)}
 	l := ledgerIn(h.Ledger, "operator/op-1")
 	l.reports, l.now = h.reports, func() time.Time { return reported }
-	h.desk = &Desk{ledger: l, folder: t.TempDir() + "/proposals"}
+	h.desk = &Desk{ledger: l, followed: living{h.Ledger}, folder: t.TempDir() + "/proposals"}
 	return h
 }
 

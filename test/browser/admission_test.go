@@ -114,6 +114,12 @@ func (n *nurse) isRefused(name, field, text string) {
 	n.look("stay-refused-" + name)
 }
 
+// goBack presses the browser's Back, and waits for an element.
+func (n *nurse) goBack(selector string) {
+	n.Helper()
+	n.do("go back", chromedp.NavigateBack(), chromedp.WaitVisible(selector))
+}
+
 // await waits until the page has refreshed itself to show a text.
 func (n *nurse) await(text string) {
 	n.Helper()
@@ -144,10 +150,13 @@ func TestAResidentsStay(t *testing.T) {
 	n.look("stay-ward")
 
 	n.press(`a[href$="/ward/admit"]`)
-	n.fill("room", "Room 12", "strap", "1")
+	n.fill("room", "Room 2", "strap", "1")
 	n.tick(`input[value=gw-1]`)
 	get(n.tab, "let the page ask for news", chromedp.Evaluate[bool](`renew().then(() => true)`, chromedp.EvalAwaitPromise))
 	n.look("stay-admit")
+	n.do("continue with a wrong room", clickAndLoad("#continue"))
+	n.goBack("#room")
+	n.fill("room", "Room 12")
 	n.press("#continue")
 	n.shows("main", "Admit the resident in Room 12.*Strap: 1.*This is a trial")
 	n.look("stay-sign")
@@ -158,6 +167,7 @@ func TestAResidentsStay(t *testing.T) {
 	n.look("stay-heartbeats")
 	n.printed("stay-slip", 1)
 	n.finish("admit", 4)
+	must.Lacks(t, n.text("main"), "The admission of")
 
 	// The button with the focus does not keep Ward out of date.
 	get(n.tab, "make the page old", chromedp.Evaluate[bool](`document.querySelector(".changes a").focus(); document.querySelector(".census").textContent = "old";
@@ -169,6 +179,7 @@ func TestAResidentsStay(t *testing.T) {
 	n.fill("room", "Room 21", "strap", "1")
 	n.do("choose the gateway", chromedp.Click(`input[value=gw-1]`))
 	n.isRefused("worn", "strap", "Strap 1 belongs to the resident in Room 12")
+	n.goBack("[role=alert]")
 	n.fill("strap", "3")
 	n.isRefused("distant", "strap", "Strap 3 works only near gw-2. For a room near gw-1, take strap 2.")
 	n.fill("strap", "2")
@@ -190,7 +201,7 @@ func TestAResidentsStay(t *testing.T) {
 	n.await("They come from strap 2")
 	n.finish("change strap", 3)
 
-	n.shows(".todo-list", "The resident in Room 21 is not admitted yet")
+	n.shows(".todo-list", "The admission of the resident in Room 21 was not made")
 	n.do("open it", clickAndLoad(".todo-list .btn"))
 	n.look("stay-overtaken")
 	n.do("check again", clickAndLoad("#again"))

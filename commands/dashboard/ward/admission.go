@@ -4,14 +4,13 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"sync"
 
+	"statnet/chain"
 	"statnet/chain/record"
 	"statnet/commands/dashboard/stick"
-	"statnet/commands/dashboard/web"
 	"statnet/commands/roster"
 	"statnet/config"
 	"statnet/internal/cli"
@@ -23,55 +22,37 @@ import (
 //
 //	form ─▶ POST /ward/preview ─▶ /ward/changes/FINGERPRINT ─an officer signs─▶ /ward/patients/PSEUDONYM
 //
-// The browser names only a change that it was shown, and an officer. The last page has no state of its own.
+// Every POST leads to a GET, and every GET shows the [roster.Stage] of its change, so Back and a reload
+// neither repeat nor misreport anything. The browser names only a stored change, and an officer.
 
 // amender changes the policy. It is a [roster.Desk].
 type amender interface {
 	Preview(context.Context, roster.Request) (*roster.Change, error)
-	Sign(ctx context.Context, shown *roster.Change, officer record.Signer) (inForce bool, err error)
-	Waiting(context.Context) ([]*roster.Change, error)
-	Withdraw(*roster.Change) error
+	Sign(ctx context.Context, shown *roster.Change, officer record.Signer) error
+	Submit(context.Context, *roster.Change) error
+	Changes() ([]*roster.Change, error)
+	Forget(*roster.Change) error
 }
 
 // mediaDirs are the folders below which desktops mount a stick.
 var mediaDirs = []string{"/media", "/run/media"}
-
-// maxShown is the number of changes that can await a signature in the browser's tabs.
-const maxShown = 32
 
 // desk holds what an operator's pages need to change the policy.
 type desk struct {
 	policy       amender
 	findOnSticks func() []stick.Key
 
-	signing sync.Mutex // the second press of a double click waits for the first
+	acting   sync.Mutex // a click on a form or a change waits for the one before it
+	settling sync.Mutex // see [Pages.settle]
 
-	mu    sync.Mutex
-	shown []shownChange // oldest first; guarded by mu
+	// These serve only the browser's history, and may be lost.
+	closed   recent[*roster.Change] // by fingerprint; those that are no longer stored
+	refusals recent[*need]          // by fingerprint; of the last attempt to sign
+	drafts   recent[draft]          // by the id of their form
 }
 
-// shownChange is a change that a page has shown. Nothing else is ever signed.
-type shownChange struct {
-	*roster.Change
-	form      url.Values // as typed, with the room; nil after a restart. It never leaves this process.
-	isInForce bool
-	isSettled bool  // see [Pages.settle]
-	refusal   *need // of the last attempt to sign it
-}
-
-// room returns the room that the form names for an admission or a move, or "".
-func (c shownChange) room() string {
-	if c.Action != roster.Admit && c.Action != roster.Move {
-		return ""
-	}
-	return web.CleanLine(c.form.Get("room"))
-}
-
-// isOpenAdmission reports whether a resident still waits for the change.
-func (c shownChange) isOpenAdmission() bool { return c.Action == roster.Admit && !c.isInForce }
-
-func openDesk(n *node.Node) *desk {
-	return &desk{policy: roster.OpenDesk(n), findOnSticks: withinTime(findOnMedia)}
+func openDesk(n *node.Node, ledger *chain.Follower) *desk {
+	return &desk{policy: roster.OpenDesk(n, ledger), findOnSticks: withinTime(findOnMedia)}
 }
 
 func findOnMedia() (keys []stick.Key) {
@@ -81,41 +62,43 @@ func findOnMedia() (keys []stick.Key) {
 	return keys
 }
 
-// keep stores a change in place of one with the same fingerprint, and forgets the oldest if there are too many.
-// Open admissions are forgotten last.
-func (d *desk) keep(c shownChange) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.shown = slices.DeleteFunc(d.shown, func(x shownChange) bool { return x.Fingerprint == c.Fingerprint })
-	if len(d.shown) == maxShown {
-		oldest := max(slices.IndexFunc(d.shown, func(x shownChange) bool { return !x.isOpenAdmission() }), 0)
-		d.shown = slices.Delete(d.shown, oldest, oldest+1)
+// maxRecent is the number of values that a [recent] holds.
+const maxRecent = 32
+
+// recent is a map that drops its oldest key when it is full. It is safe for concurrent use.
+type recent[V any] struct {
+	mu     sync.Mutex
+	keys   []string // oldest first
+	values map[string]V
+}
+
+func (r *recent[V]) put(key string, value V) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.values == nil {
+		r.values = map[string]V{}
 	}
-	d.shown = append(d.shown, c)
-}
-
-// forget drops a shown change, so that it can no longer be signed.
-func (d *desk) forget(fingerprint string) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.shown = slices.DeleteFunc(d.shown, func(x shownChange) bool { return x.Fingerprint == fingerprint })
-}
-
-// find returns the shown change with a fingerprint.
-func (d *desk) find(fingerprint string) (shownChange, bool) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if i := slices.IndexFunc(d.shown, func(x shownChange) bool { return x.Fingerprint == fingerprint }); i >= 0 {
-		return d.shown[i], true
+	r.keys = append(slices.DeleteFunc(r.keys, func(k string) bool { return k == key }), key)
+	if r.values[key] = value; len(r.keys) > maxRecent {
+		delete(r.values, r.keys[0])
+		r.keys = r.keys[1:]
 	}
-	return shownChange{}, false
 }
 
-// all returns the shown changes, the oldest first.
-func (d *desk) all() []shownChange {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return slices.Clone(d.shown)
+// get returns the zero value for an unknown key.
+func (r *recent[V]) get(key string) V {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.values[key]
+}
+
+// inTurn returns a handler that waits until every earlier click has had its effect.
+func (d *desk) inTurn(handle http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		d.acting.Lock()
+		defer d.acting.Unlock()
+		handle(w, r)
+	}
 }
 
 // routeAdmissions adds an operator's routes. Any other user gets only the reason for their absence.
@@ -133,17 +116,22 @@ func (s *Pages) routeAdmissions(mux *http.ServeMux) {
 	mux.HandleFunc("GET /ward/patients/{patient}/move", s.serveForm(moveForm))
 	mux.HandleFunc("GET /ward/patients/{patient}/discharge", s.serveForm(dischargeForm))
 	mux.HandleFunc("POST /ward/patients/{patient}/forget", s.forgetRoom)
-	mux.HandleFunc("POST /ward/preview", s.previewChange)
+	mux.HandleFunc("POST /ward/preview", s.desk.inTurn(s.previewChange))
 	mux.HandleFunc("GET /ward/changes/{fingerprint}", s.serveChange)
-	mux.HandleFunc("POST /ward/changes/{fingerprint}/sign", s.signChange)
-	mux.HandleFunc("POST /ward/changes/{fingerprint}/withdraw", s.withdrawChange)
-	mux.HandleFunc("POST /ward/changes/{fingerprint}/edit", s.editChange)
-	mux.HandleFunc("POST /ward/changes/{fingerprint}/again", s.checkAgain)
+	mux.HandleFunc("POST /ward/changes/{fingerprint}/sign", s.desk.inTurn(s.signChange))
+	mux.HandleFunc("POST /ward/changes/{fingerprint}/withdraw", s.desk.inTurn(s.withdrawChange))
+	mux.HandleFunc("POST /ward/changes/{fingerprint}/edit", s.desk.inTurn(s.editChange))
+	mux.HandleFunc("POST /ward/changes/{fingerprint}/again", s.desk.inTurn(s.checkAgain))
 	mux.HandleFunc("GET /ward/patients/{patient}", s.serveResident)
 }
 
 func addressOfChange(c *roster.Change) string { return "/ward/changes/" + c.Fingerprint }
 func addressOfResident(id string) string      { return "/ward/patients/" + id }
+
+// seeOther leads the browser to another page of the desk.
+func seeOther(w http.ResponseWriter, r *http.Request, address string) {
+	http.Redirect(w, r, address, http.StatusSeeOther) //nolint:gosec // every address begins with /ward
+}
 
 // explainRefusal words an error of the [amender] for the staff. It gives the next step only if that is the operator's.
 func explainRefusal(err error) *need {

@@ -1,7 +1,8 @@
 package ward
 
 import (
-	"context"
+	"cmp"
+	"crypto/rand"
 	"net/http"
 	"net/url"
 	"slices"
@@ -41,6 +42,41 @@ type formPage struct {
 	IsEmpty  bool   // the ward has no resident whose doctors could be proposed
 	Pending  []need // admissions that should be finished first
 	Wrong    *mistake
+	Previous *roster.Change // that the form has led to, if it is still open
+}
+
+// formID is the field, and the parameter of its address, that identifies a form. Back and a reload
+// therefore show a form as it was sent, and sending it again replaces its change.
+const formID = "form"
+
+// draft is a form as it was last sent.
+type draft struct {
+	typed       url.Values
+	wrong       *mistake
+	fingerprint string // of the last change that it has led to
+}
+
+func addressOfForm(typed url.Values) string {
+	page := "/ward/" + typed.Get("action")
+	if !isAdmission(typed.Get("action")) {
+		page = addressOfResident(url.PathEscape(typed.Get("patient"))) + "/" + typed.Get("action")
+	}
+	return page + "?" + url.Values{formID: typed[formID]}.Encode()
+}
+
+// findForm returns what is known of a form, and its change unless that was cancelled.
+func (s *Pages) findForm(id string) (draft, *roster.Change) {
+	d := s.desk.drafts.get(id)
+	for _, c := range s.openChanges() {
+		if c.Form.Get(formID) == id && d.typed == nil { // the desk has restarted
+			d = draft{typed: c.Form, fingerprint: c.Fingerprint}
+			s.desk.drafts.put(id, d)
+		}
+	}
+	if c, isCancelled := s.findChange(d.fingerprint); !isCancelled {
+		return d, c
+	}
+	return d, nil
 }
 
 // gatewayChoice is a gateway with its free straps.
@@ -87,28 +123,53 @@ func (p formPage) Focus() string {
 // MaxRoom returns [maxRoom].
 func (formPage) MaxRoom() int { return maxRoom }
 
-// serveForm returns the handler of a new form.
+// serveForm returns the handler of a form. One whose change is signed leads to that change.
 func (s *Pages) serveForm(action string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		c, census := s.roster(), s.takeCensus(r.Context())
-		typed := url.Values{"action": {action}, "patient": {r.PathValue("patient")}}
-		if _, isPresent := c.GatewayOf(typed.Get("patient")); !isAdmission(action) && !isPresent {
+		id := r.URL.Query().Get(formID)
+		typed := url.Values{"action": {action}, "patient": {r.PathValue("patient")}, formID: {cmp.Or(id, rand.Text())}}
+		if id == "" {
+			seeOther(w, r, addressOfForm(typed))
+			return
+		}
+		s.desk.acting.Lock() // Back may follow Sign at once
+		sent, change := s.findForm(id)
+		s.desk.acting.Unlock()
+		if change != nil && change.IsSigned() {
+			seeOther(w, r, addressOfLate(change))
+			return
+		}
+		census := s.takeCensus(r.Context())
+		if _, isPresent := s.roster().GatewayOf(typed.Get("patient")); !isAdmission(action) && !isPresent {
 			s.renderError(w, http.StatusNotFound, "This resident is not admitted", "Ward lists the present residents.")
 			return
 		}
-		if action == admitForm {
-			typed.Set("patient", s.freePseudonym(r.Context(), census))
+		if sent.typed == nil {
+			s.renderer.Render(w, "admission-form", s.newForm(typed, census))
+			return
 		}
-		p := s.formOf(typed, census)
-		if p.IsAdmission() {
-			typed["doctor"], typed["ecg"] = usualDoctors(c)
-			p.Pending = s.unfinishedAdmissions(r.Context(), census)
+		p, status := s.formOf(sent.typed, census), http.StatusOK
+		if p.Previous, p.Wrong = change, sent.wrong; p.Wrong != nil {
+			p.Title, status = "Error: "+p.Title, http.StatusUnprocessableEntity
 		}
-		if len(p.Gateways) == 1 {
-			typed.Set("gateway", p.Gateways[0].ID)
-		}
-		s.renderer.Render(w, "admission-form", p)
+		s.renderer.RenderStatus(w, status, "admission-form", p)
 	}
+}
+
+// newForm returns a form with the usual answers.
+func (s *Pages) newForm(typed url.Values, census health.Census) formPage {
+	if typed.Get("action") == admitForm {
+		typed.Set("patient", s.freePseudonym(census))
+	}
+	p := s.formOf(typed, census)
+	if p.IsAdmission() {
+		typed["doctor"], typed["ecg"] = usualDoctors(s.roster())
+		p.Pending = s.unfinishedAdmissions(census)
+	}
+	if len(p.Gateways) == 1 {
+		typed.Set("gateway", p.Gateways[0].ID)
+	}
+	return p
 }
 
 // formOf returns a form with the choices of the policy in force. It never has the number of the resident's strap,
@@ -138,11 +199,10 @@ func freeStrapsAt(census health.Census, gateway string) (free []strap.Number) {
 }
 
 // unfinishedAdmissions names the changes that await a signature, a gateway or a first heartbeat.
-func (s *Pages) unfinishedAdmissions(ctx context.Context, census health.Census) (pending []need) {
+func (s *Pages) unfinishedAdmissions(census health.Census) (pending []need) {
 	known := s.residentNames()
-	open, _ := s.openChanges(ctx) // Ward says why they cannot be read
-	for _, c := range open {
-		problem, _ := s.describeOpen(c, known)
+	for _, c := range s.openChanges() {
+		problem, _ := describeOpen(c, known)
 		pending = append(pending, problem)
 	}
 	for _, x := range census.Judged {

@@ -1,13 +1,12 @@
 package ward
 
 import (
-	"context"
+	"cmp"
 	"maps"
 	"net/http"
 	"slices"
 	"strings"
 
-	"statnet/chain/fsm"
 	"statnet/commands/dashboard/web"
 	"statnet/commands/roster"
 	"statnet/internal/cli"
@@ -15,148 +14,229 @@ import (
 	"statnet/roles/querier/report/names"
 )
 
-// A change is open from its preview until it is in force or cancelled. Ward lists every open admission, because a
-// resident waits for it, and every change that an officer has signed.
+// Ward lists every stored change. A change is closed once the ledger has taken it and its room is stored,
+// or when the staff cancel or replace one that the ledger cannot have.
 
-// settle notes whether a change has come into force, and then stores its room, once. If a restart has lost the new
-// room of a move or a return, it deletes the old one, so that no page directs the staff to put a strap on its next resident.
-func (s *Pages) settle(c shownChange) shownChange {
-	s.ledger.View(func(state *fsm.State) { c.isInForce = c.isInForce || c.IsInForce(state) })
-	if !c.isInForce || c.isSettled {
-		return c
+// newRoomOf returns the room that the form of an admission or a move names, or "".
+func newRoomOf(c *roster.Change) string {
+	if c.Action != roster.Admit && c.Action != roster.Move {
+		return ""
 	}
-	isRoomLost := c.Action == roster.Move && c.form == nil
-	if room := c.room(); room != "" || isRoomLost || c.Return != nil {
-		if err := s.storeRoom(c.Patient, room); err != nil {
-			s.node.Log.Warn("a room was not stored; correct it on the page Ward", "err", err)
+	return web.CleanLine(c.Form.Get("room"))
+}
+
+// replacesRoom reports whether a taken change ends its resident's stored room. It does so even if it names no
+// other, so that no page directs the staff to put a strap on that room's next resident.
+func (s *Pages) replacesRoom(c *roster.Change) bool {
+	isReturn := c.Action == roster.Admit && s.hasReturned(c.Patient)
+	return newRoomOf(c) != "" || c.Action == roster.Move || isReturn
+}
+
+// settle stores the rooms of the changes that the ledger has taken, closes those, and returns the others.
+// With an error it also returns the taken ones from the first failure on, because their order matters.
+func (s *Pages) settle() (open []*roster.Change, err error) {
+	s.desk.settling.Lock()
+	defer s.desk.settling.Unlock()
+	stored, unread := s.desk.policy.Changes()
+	for _, c := range stored {
+		if c.Stage == roster.Taken && err == nil && s.replacesRoom(c) {
+			err = s.storeRoom(c.Patient, newRoomOf(c))
 		}
-	}
-	c.form, c.isSettled = nil, true // a later correction of the room must stay
-	s.desk.keep(c)
-	return c
-}
-
-func (s *Pages) isOvertaken(c shownChange) (is bool) {
-	s.ledger.View(func(state *fsm.State) { is = c.IsOvertaken(state) })
-	return is
-}
-
-// openChanges returns the changes that Ward lists. It returns the admissions with an error, too.
-func (s *Pages) openChanges(ctx context.Context) (open []shownChange, err error) {
-	for _, c := range s.desk.all() {
-		if c = s.settle(c); c.isOpenAdmission() {
+		if c.Stage == roster.Taken && err == nil {
+			err = s.close(c)
+		}
+		if c.Stage != roster.Taken || err != nil {
 			open = append(open, c)
 		}
 	}
-	waiting, err := s.waitingChanges(ctx)
-	for _, c := range waiting {
-		if i := slices.IndexFunc(open, func(x shownChange) bool { return x.Fingerprint == c.Fingerprint }); i >= 0 {
-			open[i].Change = c
-		} else {
-			open = append(open, shownChange{Change: c})
-		}
-	}
-	return open, err
+	return open, cmp.Or(err, unread)
 }
 
-// describeOpen returns the problem of an open change, and the way to its page.
-func (s *Pages) describeOpen(c shownChange, known names.Persons) (need, link) {
-	sign := link{"Check and sign", addressOfChange(c.Change)}
-	whom := nameResident(c.Patient, known.Of(c.Patient))
-	if c.Action == roster.Admit {
-		whom = nameNewcomer(c.Change, c.room())
+// openChanges returns the changes that Ward lists. Ward also says why any cannot be read.
+func (s *Pages) openChanges() []*roster.Change {
+	open, _ := s.settle()
+	return open
+}
+
+// close deletes a stored change, and remembers it for the browser's history.
+func (s *Pages) close(c *roster.Change) error {
+	s.desk.closed.put(c.Fingerprint, c)
+	s.desk.refusals.put(c.Fingerprint, nil)
+	return s.desk.policy.Forget(c)
+}
+
+// findChange returns the change with a fingerprint, or nil. One that is neither stored nor taken was cancelled.
+func (s *Pages) findChange(fingerprint string) (c *roster.Change, isCancelled bool) {
+	for _, c := range s.openChanges() {
+		if c.Fingerprint == fingerprint {
+			return c, false
+		}
 	}
+	c = s.desk.closed.get(fingerprint)
+	return c, c != nil && c.Stage != roster.Taken
+}
+
+// readNames returns the names that this computer knows, with the room of every change that the ledger has taken.
+func (s *Pages) readNames() names.Files {
+	if s.desk == nil {
+		return names.Read(s.node.Config.DataDir)
+	}
+	open := s.openChanges()
+	files := names.Read(s.node.Config.DataDir)
+	for _, c := range open {
+		if c.Stage == roster.Taken && s.replacesRoom(c) { // its room could not be stored
+			who := files.All().Of(c.Patient)
+			who.Place = newRoomOf(c)
+			entered := names.Persons{}
+			maps.Copy(entered, files.Entered)
+			entered[c.Patient], files.Entered = who, entered
+		}
+	}
+	return files
+}
+
+// nameChange names a change within a sentence: "the move of p-0001 to Room 12".
+func nameChange(c *roster.Change, known names.Persons) string {
+	room, who := newRoomOf(c), known.Of(c.Patient)
 	switch {
-	case s.isOvertaken(c):
-		return need{asSentence(whom + " is not admitted yet"), "Another change was signed first."}, link{"Check again", sign.Address}
-	case len(c.Signed) == 0:
-		return need{"The admission of " + whom + " awaits its signature.", "Nothing is recorded until an officer has signed."}, sign
+	case c.Action == roster.Admit:
+		return "the admission of " + nameNewcomer(c, room)
+	case c.Action == roster.Discharge:
+		return "the discharge of " + nameResident(c.Patient, who)
+	case c.Action == roster.ChangeStrap:
+		return "the change of strap for " + nameResident(c.Patient, who)
+	case room == "":
+		return "the move of " + nameResident(c.Patient, who)
+	case room == who.Place:
+		who.Place = ""
 	}
-	return need{"A change for " + whom + " awaits a signature.", "It needs " + cli.Count(c.Needed, "officer") + ", and is signed by " +
-		strings.Join(signersOf(c.Change), " and ") + ". If another change takes effect first, this one is dropped."}, sign
+	return "the move of " + nameResident(c.Patient, who) + " to " + nameRoom(room)
+}
+
+// describeOpen returns the problem of a stored change, and the way to its page.
+func describeOpen(c *roster.Change, known names.Persons) (need, link) {
+	name, page := asHeading(nameChange(c, known)), addressOfChange(c)
+	switch {
+	case c.Stage == roster.Taken:
+		return need{name + " has taken effect.", "This computer could not store all of it. Tell the operator."}, link{"Continue", page}
+	case c.Stage == roster.Dropped:
+		return need{name + " was not made.", "Another change came first. Check it again, or cancel it."}, link{"Check again", page}
+	case c.Stage == roster.Undecided:
+		return need{name + " is signed, but its outcome is not known yet.", "Put no strap on her until it is."}, link{"Continue", page}
+	case len(c.Signed) > 0:
+		return need{name + " awaits a signature.", "It needs " + cli.Count(c.Needed, "officer") + ", and is signed by " +
+			strings.Join(signersOf(c), " and ") + "."}, link{"Check and sign", page}
+	case c.Action == roster.Admit:
+		return need{name + " awaits its signature.", "Nothing is recorded until an officer has signed."}, link{"Check and sign", page}
+	}
+	return need{name + " awaits its signature.", "Her strap may be off already. Have the change signed, or cancel it and put the strap back on."},
+		link{"Check and sign", page}
 }
 
 // roommatesOf names the other residents, admitted or waiting, whose room reads like that of a change.
-func (s *Pages) roommatesOf(c shownChange) (out []string) {
-	if c.room() == "" {
+func (s *Pages) roommatesOf(c *roster.Change) (out []string) {
+	if newRoomOf(c) == "" {
 		return nil
 	}
-	isSameRoom := func(room string) bool { return strings.EqualFold(nameRoom(room), nameRoom(c.room())) }
+	isSameRoom := func(room string) bool { return strings.EqualFold(nameRoom(room), nameRoom(newRoomOf(c))) }
 	known := s.residentNames()
 	for _, id := range s.roster().Admitted() {
 		if id != c.Patient && isSameRoom(known.Of(id).Place) {
 			out = append(out, id)
 		}
 	}
-	for _, other := range s.desk.all() {
-		if other.Fingerprint != c.Fingerprint && other.isOpenAdmission() && isSameRoom(other.room()) {
-			out = append(out, "one whose admission is not signed")
+	for _, other := range s.openChanges() {
+		if other.Fingerprint != c.Fingerprint && other.Action == roster.Admit && isSameRoom(newRoomOf(other)) {
+			out = append(out, "one whose admission is not finished")
 		}
 	}
 	return out
 }
 
-// overtakenPage says that a change can no longer be signed.
-type overtakenPage struct {
+// outcomePage says what has become of a change that can no longer be signed.
+type outcomePage struct {
 	web.Frame
-	Fingerprint string
-	Heading     string
-	PutBack     string // the straps that the preview has told the staff to take off, if they are still hers
-	HasForm     bool
+	*roster.Change
+	Outcome  string // "cancelled", "dropped", "undecided" or "taken"
+	Name     string // see [nameChange]
+	IsLate   bool   // the staff have tried to cancel or alter the change
+	PutBack  string // the straps that the preview has told the staff to take off, if they are still hers
+	Next     string // the address of the change that has replaced a cancelled one
+	Undo     link   // of a taken change
+	HasStick bool
 }
 
-func (s *Pages) overtakenPageOf(c shownChange) overtakenPage {
-	p := overtakenPage{Frame: s.frame("Ward"), Fingerprint: c.Fingerprint, HasForm: c.form != nil}
-	p.Heading = "Nothing has changed for " + nameResident(c.Patient, s.residentNames().Of(c.Patient))
+func (s *Pages) outcomePageOf(c *roster.Change, isCancelled, isLate bool) outcomePage {
+	p := outcomePage{Frame: s.frame("Ward"), Change: c, Name: nameChange(c, s.residentNames()), IsLate: isLate, HasStick: s.findKeys().HasStick}
 	if slices.Equal(strap.LentTo(s.roster(), c.Patient), c.Returned) {
 		p.PutBack = joinStraps(c.Returned)
 	}
-	if c.Action == roster.Admit {
-		p.Heading = asHeading(nameNewcomer(c.Change, c.room()) + " is not admitted yet")
+	switch {
+	case isCancelled:
+		p.Outcome = "cancelled"
+		for _, other := range s.openChanges() {
+			if replaces(other, c) {
+				p.Next = addressOfChange(other)
+			}
+		}
+	case c.Stage == roster.Dropped:
+		p.Outcome = "dropped"
+	case c.Stage == roster.Undecided:
+		p.Outcome, p.Every, p.Renew = "undecided", stepRefresh, addressOfChange(c)
+		if isLate {
+			p.Renew = addressOfLate(c)
+		}
+	default:
+		resident := addressOfResident(c.Patient)
+		p.Outcome, p.Undo = "taken", map[roster.Action]link{
+			roster.Admit:       {"Discharge her", resident + "/discharge"},
+			roster.ChangeStrap: {"Change the strap again", resident + "/strap"},
+			roster.Move:        {"Move her again", resident + "/move"},
+			roster.Discharge:   {"Admit again", "/ward/readmit"},
+		}[c.Action]
 	}
 	return p
 }
 
-// findForm returns the change that a request names with a copy of its form, unless it is in force.
-func (s *Pages) findForm(w http.ResponseWriter, r *http.Request) (c shownChange, ok bool) {
-	c, ok = s.desk.find(r.PathValue("fingerprint"))
-	if ok {
-		c = s.settle(c)
-	}
-	if ok && c.isInForce {
-		http.Redirect(w, r, addressOfChange(c.Change), http.StatusSeeOther)
-		return c, false
-	}
-	if !ok || c.form == nil {
+// replaces reports whether a new change takes the place of an older one. A form and a resident each have one change.
+func replaces(c, old *roster.Change) bool {
+	isSameForm := old.Form.Has(formID) && old.Form.Get(formID) == c.Form.Get(formID)
+	return old.Fingerprint != c.Fingerprint && (isSameForm || old.Patient == c.Patient)
+}
+
+// addressOfLate is that of a change's page for staff who have tried to cancel or alter it after its signature.
+func addressOfLate(c *roster.Change) string { return addressOfChange(c) + "?late" }
+
+// findUnsigned returns the change that a request names, if it has a form and no signature. Otherwise it responds.
+func (s *Pages) findUnsigned(w http.ResponseWriter, r *http.Request) (*roster.Change, bool) {
+	c, isCancelled := s.findChange(r.PathValue("fingerprint"))
+	switch {
+	case c == nil, c.Form == nil:
 		s.refuseUnknownChange(w)
-		return c, false
+	case c.IsSigned() && !isCancelled:
+		seeOther(w, r, addressOfLate(c))
+	default:
+		return c, true
 	}
-	c.form = maps.Clone(c.form)
-	return c, true
+	return nil, false
 }
 
-// editChange cancels a change, and shows its form as it was filled in.
+// editChange leads to the form of a change, as it was filled in. The change stays until that form replaces it.
 func (s *Pages) editChange(w http.ResponseWriter, r *http.Request) {
-	s.desk.signing.Lock()
-	c, ok := s.findForm(w, r)
-	if ok {
-		s.desk.forget(c.Fingerprint)
-	}
-	s.desk.signing.Unlock()
-	if ok {
-		s.renderer.Render(w, "admission-form", s.formOf(c.form, s.takeCensus(r.Context())))
+	if c, ok := s.findUnsigned(w, r); ok {
+		seeOther(w, r, addressOfForm(c.Form))
 	}
 }
 
-// checkAgain previews the form of an overtaken change under the policy in force.
+// checkAgain previews the form of a dropped change under the policy in force.
 func (s *Pages) checkAgain(w http.ResponseWriter, r *http.Request) {
-	c, ok := s.findForm(w, r)
+	c, ok := s.findUnsigned(w, r)
 	if !ok {
 		return
 	}
-	if c.form.Get("action") == admitForm && s.hadStay(c.Patient) {
-		c.form.Del("patient") // it has gone to the resident who was admitted first
+	typed := maps.Clone(c.Form)
+	if typed.Get("action") == admitForm && s.hadStay(c.Patient) {
+		typed.Del("patient") // it has gone to the resident who was admitted first
 	}
-	c.form.Set("replaces", c.Fingerprint)
-	s.preview(w, r, c.form)
+	s.preview(w, r, typed)
 }

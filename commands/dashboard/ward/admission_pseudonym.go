@@ -10,25 +10,24 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/commands/dashboard/web"
+	"statnet/commands/roster"
 	"statnet/roles/node/health"
 	"statnet/roles/querier/report/names"
 )
 
 // freePseudonym returns the pseudonym for an admission. A name, a patch or an open change that already has one
 // may be meant for another person.
-func (s *Pages) freePseudonym(ctx context.Context, census health.Census) string {
-	open, _ := s.openChanges(ctx) // Ward says why they cannot be read
-	known := s.residentNames()
+func (s *Pages) freePseudonym(census health.Census) string {
+	open, known := s.openChanges(), s.residentNames()
 	return nextPseudonym(s.roster().Admitted(), func(id string) bool {
 		return s.hadStay(id) || known.Of(id) != names.Person{} ||
 			slices.ContainsFunc(census.Spare, func(x health.Patch) bool { return x.Patient == id }) ||
-			slices.ContainsFunc(open, func(x shownChange) bool { return x.Patient == id })
+			slices.ContainsFunc(open, func(x *roster.Change) bool { return x.Patient == id })
 	})
 }
 
-// settlePseudonym gives the form of an admission another pseudonym if its own has gone to another room since the
-// form was opened. A form that is sent again for the same room replaces its first preview. A request without the
-// field room is a program's, which has chosen its pseudonym.
+// settlePseudonym gives the form of an admission another pseudonym if its own has gone to another form since it was
+// opened. A request without the field room is a program's, which has chosen its pseudonym.
 func (s *Pages) settlePseudonym(ctx context.Context, typed url.Values) *mistake {
 	id, room := typed.Get("patient"), web.CleanLine(typed.Get("room"))
 	if id != "" && !typed.Has("room") {
@@ -38,19 +37,9 @@ func (s *Pages) settlePseudonym(ctx context.Context, typed url.Values) *mistake 
 	if isPresent && s.residentNames().Of(id).Place == room {
 		return &mistake{need: need{"This form has already admitted " + nameResident(id, names.Person{Place: room}) + ".", "For another resident, start again on Ward."}}
 	}
-	isTaken := id == "" || s.hadStay(id)
-	open, _ := s.openChanges(ctx)
-	for _, c := range open {
-		switch {
-		case c.Patient != id, c.Fingerprint == typed.Get("replaces"):
-		case c.room() == room && len(c.Signed) == 0:
-			typed.Set("replaces", c.Fingerprint)
-		default:
-			isTaken = true
-		}
-	}
-	if isTaken {
-		typed.Set("patient", s.freePseudonym(ctx, s.takeCensus(ctx)))
+	isAnothers := func(c *roster.Change) bool { return c.Patient == id && c.Form.Get(formID) != typed.Get(formID) }
+	if id == "" || s.hadStay(id) || slices.ContainsFunc(s.openChanges(), isAnothers) {
+		typed.Set("patient", s.freePseudonym(s.takeCensus(ctx)))
 	}
 	return nil
 }

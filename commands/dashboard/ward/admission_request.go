@@ -3,6 +3,7 @@ package ward
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"net/http"
@@ -31,28 +32,45 @@ func (s *Pages) previewChange(w http.ResponseWriter, r *http.Request) {
 	s.preview(w, r, r.PostForm)
 }
 
-// preview leads to the change that was typed, or shows the form again with the reason for a refusal.
+// preview leads to the change that was typed, or back to the form with the reason for a refusal.
 func (s *Pages) preview(w http.ResponseWriter, r *http.Request, typed url.Values) {
-	q, wrong := s.readForm(r.Context(), typed)
-	var change *roster.Change
-	var err error
-	if wrong == nil {
-		change, err = s.desk.policy.Preview(r.Context(), q)
-	}
-	if wrong == nil && err == nil {
-		s.desk.forget(typed.Get("replaces"))
-		typed.Del("replaces")
-		s.desk.keep(shownChange{Change: change, form: typed})
-		http.Redirect(w, r, addressOfChange(change), http.StatusSeeOther) //nolint:gosec // the path begins with /ward/changes/, and the rest is a digest
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), signTimeout) // a double click cancels the first request
+	defer cancel()
+	id := cmp.Or(typed.Get(formID), rand.Text()) // a program sends none
+	typed.Set(formID, id)
+	sent, previous := s.findForm(id)
+	if previous != nil && previous.IsSigned() {
+		seeOther(w, r, addressOfLate(previous))
 		return
 	}
-	census := s.takeCensus(r.Context())
-	p := s.formOf(typed, census)
-	if p.Wrong = wrong; wrong == nil {
-		p.Wrong = cmp.Or(explainReturn(err, q.Patient), s.explainPreview(err, cmp.Or(q.Gateway, p.Gateway), census))
+	change, wrong := s.storeChange(ctx, typed)
+	if wrong != nil {
+		s.desk.drafts.put(id, draft{typed, wrong, sent.fingerprint})
+		seeOther(w, r, addressOfForm(typed))
+		return
 	}
-	p.Title = "Error: " + p.Title
-	s.renderer.RenderStatus(w, http.StatusUnprocessableEntity, "admission-form", p)
+	s.desk.drafts.put(id, draft{typed, nil, change.Fingerprint})
+	for _, old := range s.openChanges() {
+		if replaces(change, old) && !old.IsSigned() {
+			_ = s.close(old) // one that stays is on Ward
+		}
+	}
+	seeOther(w, r, addressOfChange(change))
+}
+
+// storeChange returns the change that a form asks for, or the reason for a refusal.
+func (s *Pages) storeChange(ctx context.Context, typed url.Values) (*roster.Change, *mistake) {
+	q, wrong := s.readForm(ctx, typed)
+	if wrong != nil {
+		return nil, wrong
+	}
+	change, err := s.desk.policy.Preview(ctx, q)
+	if err != nil {
+		census := s.takeCensus(ctx)
+		gateway := cmp.Or(q.Gateway, s.formOf(typed, census).Gateway)
+		return nil, cmp.Or(explainReturn(err, q.Patient), s.explainPreview(err, gateway, census))
+	}
+	return change, nil
 }
 
 // explainPreview words the refusal of a change for a resident at a gateway.
@@ -80,13 +98,13 @@ func wrongAt(field, title, text string) *mistake { return &mistake{need{title, t
 // readForm returns the request of a form, or the first mistake in the order of its fields. The fields room and
 // worn are checked only if they are sent, because requests of 0.7 lack them.
 func (s *Pages) readForm(ctx context.Context, typed url.Values) (q roster.Request, wrong *mistake) {
-	q.Action = formActions[typed.Get("action")]
+	q.Action, q.Form = formActions[typed.Get("action")], typed
 	switch typed.Get("action") {
 	case admitForm:
 		wrong = s.settlePseudonym(ctx, typed)
 	case returnForm:
 		q.IsReturn = true
-		wrong = s.settleReturn(ctx, typed)
+		wrong = checkReturn(typed)
 	}
 	if wrong != nil {
 		return q, wrong

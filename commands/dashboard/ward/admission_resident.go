@@ -41,7 +41,7 @@ func (s *Pages) serveResident(w http.ResponseWriter, r *http.Request) {
 		s.renderError(w, http.StatusNotFound, "This resident is not admitted", "Ward lists the present residents.")
 		return
 	}
-	files := names.Read(s.node.Config.DataDir)
+	files := s.readNames()
 	p := residentOf(id, census, files.All().Of(id), time.Now())
 	_, p.HasEntry = files.Entered[id]
 	p.HasReturned = s.hasReturned(id)

@@ -1,7 +1,6 @@
 package ward
 
 import (
-	"context"
 	"errors"
 	"net/url"
 	"strings"
@@ -17,8 +16,8 @@ import (
 // "Admit again" gives a former resident her pseudonym back. A wrong one would merge two people for
 // good, so staff type it, and no page proposes or lists the pseudonyms of former residents.
 
-// settleReturn checks the typed pseudonym. A form that is sent again for the same room replaces its first preview.
-func (s *Pages) settleReturn(ctx context.Context, typed url.Values) *mistake {
+// checkReturn checks the typed pseudonym, and normalises it.
+func checkReturn(typed url.Values) *mistake {
 	id := strings.ToLower(web.CleanLine(typed.Get("patient")))
 	switch {
 	case id == "":
@@ -27,13 +26,6 @@ func (s *Pages) settleReturn(ctx context.Context, typed url.Values) *mistake {
 		return wrongAt("patient", "“"+typed.Get("patient")+"” is not a pseudonym.", "")
 	}
 	typed.Set("patient", id)
-	open, _ := s.openChanges(ctx) // Ward says why they cannot be read
-	for _, c := range open {
-		isSame := c.Patient == id && c.room() == web.CleanLine(typed.Get("room"))
-		if isSame && len(c.Signed) == 0 {
-			typed.Set("replaces", c.Fingerprint)
-		}
-	}
 	return nil
 }
 

@@ -67,10 +67,10 @@ func TestAFormerResidentIsAdmittedAgain(t *testing.T) {
 	must.Equal(t, r.roomOf("p-0005"), "30")
 	mustHave(t, r.page("/ward/patients/p-0005"), "She has returned")
 	must.Lacks(t, r.page("/ward/patients/p-0001"), "She has returned")
-	must.Lacks(t, r.page("/ward"), "not admitted yet")
+	must.Lacks(t, r.page("/ward"), "was not made")
 }
 
-func TestHerOldRoomDoesNotSurviveARestartBetweenSignatures(t *testing.T) {
+func TestHerOldRoomDoesNotSurviveAReturnThatNamesNone(t *testing.T) {
 	r := openStaffRoom(t, 2)
 	r.insert("dpo-1", "dpo-2")
 	testkit.Write(t, filepath.Join(r.server.node.Config.DataDir, names.TableFile), "patient,name,place\np-0002,,12\n")
@@ -78,7 +78,9 @@ func TestHerOldRoomDoesNotSurviveARestartBetweenSignatures(t *testing.T) {
 	discharge := r.preview(dischargeOf("p-0002"))
 	r.sign(discharge, "dpo-1")
 	r.sign(discharge, "dpo-2")
-	change := r.preview(returnOf("p-0002"))
+	withoutRoom := returnOf("p-0002") // as in a proposal of 0.11
+	withoutRoom.Del("room")
+	change := r.preview(withoutRoom)
 	r.sign(change, "dpo-1")
 	r.start(t)
 	mustHave(t, r.visible(change), "Admit p-0002 again?", "Her last stay was from the ward’s first day to")

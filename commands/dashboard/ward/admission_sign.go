@@ -12,13 +12,13 @@ import (
 	"statnet/commands/roster"
 	"statnet/config"
 	"statnet/crypto/pki"
+	"statnet/internal/cli"
 	"statnet/roles/querier/report/names"
 )
 
 const (
-	signTimeout    = 2 * time.Minute
-	waitingTimeout = 5 * time.Second // Ward must also appear while the verifiers are down
-	stepRefresh    = 2               // seconds; for a page that awaits a stick or a gateway
+	signTimeout = 2 * time.Minute
+	stepRefresh = 2 // seconds; for a page that awaits a stick, the ledger or a gateway
 )
 
 // changePage shows a change to the officers who sign it.
@@ -36,39 +36,30 @@ type changePage struct {
 	Refusal   *need
 }
 
-// serveChange shows a change that was previewed here, or one that awaits more signatures.
+// serveChange shows how a change stands. A taken one leads on to its resident.
 func (s *Pages) serveChange(w http.ResponseWriter, r *http.Request) {
-	fingerprint := r.PathValue("fingerprint")
-	c, ok := s.desk.find(fingerprint)
-	if !ok {
-		if c.Change, ok = s.findWaiting(r.Context(), fingerprint); !ok {
-			s.refuseUnknownChange(w)
-			return
-		}
-		s.desk.keep(c)
-	}
-	switch c = s.settle(c); {
-	case c.isInForce:
-		http.Redirect(w, r, addressOfResident(c.Patient), http.StatusSeeOther) //nolint:gosec // the path begins with /ward/patients/, and the rest is an id of the policy
-	case s.isOvertaken(c):
-		s.renderer.Render(w, "admission-overtaken", s.overtakenPageOf(c))
-	default:
+	c, isCancelled := s.findChange(r.PathValue("fingerprint"))
+	switch isLate := r.URL.Query().Has("late"); {
+	case c == nil:
+		s.refuseUnknownChange(w)
+	case c.Stage == roster.Open && !isCancelled:
 		s.renderer.Render(w, "admission-change", s.changePageOf(c))
+	case c.Stage == roster.Taken && !isLate:
+		seeOther(w, r, addressOfResident(c.Patient))
+	default:
+		s.renderer.Render(w, "admission-outcome", s.outcomePageOf(c, isCancelled, isLate))
 	}
 }
 
-func (s *Pages) changePageOf(c shownChange) changePage {
-	p := changePage{Frame: s.frame("Ward"), Change: c.Change, keyring: s.findKeys(), Refusal: c.refusal,
-		Plain:    summarise(c.Change, s.residentNames().Of(c.Patient), c.room()),
-		SignedBy: strings.Join(signersOf(c.Change), " and "), Missing: c.Needed - len(c.Signed)}
+func (s *Pages) changePageOf(c *roster.Change) changePage {
+	p := changePage{Frame: s.frame("Ward"), Change: c, keyring: s.findKeys(), Refusal: s.desk.refusals.get(c.Fingerprint),
+		Plain:    summarise(c, s.residentNames().Of(c.Patient), newRoomOf(c)),
+		SignedBy: strings.Join(signersOf(c), " and "), Missing: c.Needed - len(c.Signed)}
 	p.Roommates = strings.Join(s.roommatesOf(c), " and ")
-	p.IsUnsure = c.form.Has("lost") && strings.TrimSpace(c.form.Get("worn")) == ""
-	p.CanEdit = c.form != nil && len(c.Signed) == 0
-	p.Title, p.Every, p.Renew = "Check and sign", stepRefresh, addressOfChange(c.Change)
-	p.Officers = slices.Sorted(maps.Keys(p.usable))
-	if p.Missing > 0 { // otherwise the submission has failed, and any officer can repeat it
-		p.Officers = slices.DeleteFunc(p.Officers, func(id string) bool { return slices.Contains(signersOf(c.Change), id) })
-	}
+	p.IsUnsure = c.Form.Has("lost") && strings.TrimSpace(c.Form.Get("worn")) == ""
+	p.CanEdit = c.Form != nil && !c.IsSigned()
+	p.Title, p.Every, p.Renew = "Check and sign", stepRefresh, addressOfChange(c)
+	p.Officers = slices.DeleteFunc(slices.Sorted(maps.Keys(p.usable)), func(id string) bool { return slices.Contains(signersOf(c), id) })
 	return p
 }
 
@@ -81,84 +72,75 @@ func signersOf(c *roster.Change) (ids []string) {
 }
 
 func (s *Pages) refuseUnknownChange(w http.ResponseWriter) {
-	s.renderError(w, http.StatusNotFound, "This change is no longer open", "Nothing was signed just now. Open Ward to see how things stand, and start again if the change is still needed.")
+	s.renderError(w, http.StatusNotFound, "This change is no longer open",
+		"It has taken effect, or it was cancelled. Open Ward to see how things stand, and start again if the change is still needed.")
 }
 
-// signChange signs a shown change for one officer. It leads back to the change, so that a reload signs nothing.
+// signChange signs a change for one officer, and submits one that has every signature. That needs no key.
 func (s *Pages) signChange(w http.ResponseWriter, r *http.Request) {
-	s.desk.signing.Lock()
-	defer s.desk.signing.Unlock()
-	c, ok := s.desk.find(r.PathValue("fingerprint"))
-	if !ok {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), signTimeout) // a double click cancels the first request
+	defer cancel()
+	fingerprint := r.PathValue("fingerprint")
+	c, isCancelled := s.findChange(fingerprint)
+	if c == nil {
 		s.refuseUnknownChange(w)
 		return
 	}
-	if !c.isInForce {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), signTimeout) // a double click cancels the first request
-		defer cancel()
-		s.desk.keep(s.settle(s.signAs(ctx, c, r.PostFormValue("officer"))))
+	defer seeOther(w, r, addressOfChange(c))
+	if c.Stage == roster.Open && !isCancelled {
+		s.desk.refusals.put(fingerprint, s.signAs(ctx, c, r.PostFormValue("officer")))
+		c, _ = s.findChange(fingerprint)
 	}
-	http.Redirect(w, r, addressOfChange(c.Change), http.StatusSeeOther)
+	if c == nil || c.Stage != roster.Undecided {
+		return
+	}
+	if err := s.desk.policy.Submit(ctx, c); err != nil {
+		s.node.Log.Warn("the ledger has not confirmed a change", "err", err)
+		if cli.CodeOf(err) != cli.Unavailable {
+			s.desk.refusals.put(fingerprint, explainRefusal(err))
+		}
+	}
 }
 
-// withdrawChange cancels a change, also one that awaits more signatures. That needs no key, because it changes no policy.
+// signAs signs with the key of one officer, and returns nil or the reason for a failure.
+func (s *Pages) signAs(ctx context.Context, c *roster.Change, officer string) *need {
+	key, ok := s.findKeys().usable[officer]
+	if !ok {
+		return &need{"No valid key of " + officer + " was found.", "Nothing was signed. Insert that officer’s stick, and sign again."}
+	}
+	err := key.Use(config.RoleOfficer+"/"+officer, func(signer *pki.RecordKey) error { return s.desk.policy.Sign(ctx, c, signer) })
+	if err != nil {
+		return explainRefusal(err)
+	}
+	return nil
+}
+
+// withdrawChange cancels a change unless the ledger may have it. That needs no key, because it changes no policy.
 func (s *Pages) withdrawChange(w http.ResponseWriter, r *http.Request) {
-	s.desk.signing.Lock()
-	defer s.desk.signing.Unlock()
-	if c, ok := s.desk.find(r.PathValue("fingerprint")); ok {
-		if err := s.desk.policy.Withdraw(c.Change); err != nil {
+	switch c, isCancelled := s.findChange(r.PathValue("fingerprint")); {
+	case c == nil:
+		s.refuseUnknownChange(w)
+	case isCancelled:
+		seeOther(w, r, "/ward")
+	case c.Stage == roster.Undecided, c.Stage == roster.Taken:
+		seeOther(w, r, addressOfLate(c))
+	default:
+		if err := s.close(c); err != nil {
 			s.renderError(w, http.StatusInternalServerError, "The change was not withdrawn", asSentence(err.Error())+" Tell the operator.")
 			return
 		}
-		s.desk.forget(c.Fingerprint)
+		seeOther(w, r, "/ward")
 	}
-	http.Redirect(w, r, "/ward", http.StatusSeeOther)
 }
 
-// signAs signs with the key of one officer, and returns the change as it then stands.
-func (s *Pages) signAs(ctx context.Context, c shownChange, officer string) shownChange {
-	shown := c.Change
-	c.refusal = nil
-	key, ok := s.findKeys().usable[officer]
-	if !ok {
-		c.refusal = &need{"No valid key of " + officer + " was found.", "Nothing was signed. Insert that officer’s stick, and sign again."}
-		return c
-	}
-	err := key.Use(config.RoleOfficer+"/"+officer, func(signer *pki.RecordKey) (err error) {
-		c.isInForce, err = s.desk.policy.Sign(ctx, shown, signer)
-		return err
-	})
+// addSigning adds the unfinished changes to the page Ward, and warns of a stick that was left in the computer.
+func (s *Pages) addSigning(p *wardPage, known names.Persons) {
+	open, err := s.settle()
 	if err != nil {
-		c.refusal = explainRefusal(err)
-	} else if kept, ok := s.findWaiting(ctx, shown.Fingerprint); ok {
-		c.Change = kept
-	}
-	return c
-}
-
-// waitingChanges returns the changes that await more signatures.
-func (s *Pages) waitingChanges(ctx context.Context) ([]*roster.Change, error) {
-	ctx, cancel := context.WithTimeout(ctx, waitingTimeout)
-	defer cancel()
-	return s.desk.policy.Waiting(ctx)
-}
-
-func (s *Pages) findWaiting(ctx context.Context, fingerprint string) (*roster.Change, bool) {
-	all, _ := s.waitingChanges(ctx) // Ward says why they cannot be read
-	if i := slices.IndexFunc(all, func(c *roster.Change) bool { return c.Fingerprint == fingerprint }); i >= 0 {
-		return all[i], true
-	}
-	return nil, false
-}
-
-// addSigning adds the changes that await a signature to the page Ward, and warns of a stick that was left in the computer.
-func (s *Pages) addSigning(ctx context.Context, p *wardPage, known names.Persons) {
-	open, err := s.openChanges(ctx)
-	if err != nil {
-		p.Needs = append(p.Needs, need{"It is unknown whether a change awaits a signature.", explainRefusal(err).Title})
+		p.Needs = append(p.Needs, need{"A change cannot be read or stored.", "Check each resident’s room and strap. " + adviseOperator(err.Error())})
 	}
 	for _, c := range open {
-		p.addLinked(s.describeOpen(c, known))
+		p.addLinked(describeOpen(c, known))
 	}
 	keys := s.findKeys()
 	if keys.IsStalled {

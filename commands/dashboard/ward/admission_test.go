@@ -105,12 +105,13 @@ func (r *staffRoom) send(method, path string, form url.Values) *httptest.Respons
 	return response
 }
 
+// post returns the page to which a form leads.
 func (r *staffRoom) post(path string, form url.Values) (code int, page string) {
-	response := r.send(http.MethodPost, path, form)
-	return response.Code, response.Body.String()
+	v := r.browse(http.MethodPost, path, form)
+	return v.code, v.page
 }
 
-func (r *staffRoom) page(path string) string { return r.send(http.MethodGet, path, nil).Body.String() }
+func (r *staffRoom) page(path string) string { return r.open(path).page }
 
 // insert replaces the stick by one with these officers' keys.
 func (r *staffRoom) insert(officers ...string) {
@@ -136,17 +137,37 @@ func admissionOf(patient string) url.Values {
 // preview sends a form, and returns the address of its change, which it does not yet open.
 func (r *staffRoom) preview(form url.Values) string {
 	r.Helper()
-	if code, page := r.post("/ward/preview", form); code != http.StatusSeeOther {
-		r.Fatalf("preview: %d\n%s", code, page)
+	address := r.send(http.MethodPost, "/ward/preview", form).Header().Get("Location")
+	if !strings.HasPrefix(address, "/ward/changes/") {
+		r.Fatalf("preview: %s", r.page(address))
 	}
-	shown := r.server.desk.shown
-	return addressOfChange(shown[len(shown)-1].Change)
+	return address
 }
 
 func (r *staffRoom) sign(change, officer string) {
 	r.Helper()
-	code, _ := r.post(change+"/sign", url.Values{"officer": {officer}})
-	must.Equal(r.T, code, http.StatusSeeOther)
+	must.Equal(r.T, r.send(http.MethodPost, change+"/sign", url.Values{"officer": {officer}}).Code, http.StatusSeeOther)
+}
+
+// interceptedAmender lets a test stand between the desk and the ledger, or the desk's folder.
+type interceptedAmender struct {
+	amender
+	submit, forget func(proceed func() error) error // nil to proceed
+}
+
+func (a interceptedAmender) Submit(ctx context.Context, c *roster.Change) error {
+	return intercept(a.submit, func() error { return a.amender.Submit(context.WithoutCancel(ctx), c) })
+}
+
+func (a interceptedAmender) Forget(c *roster.Change) error {
+	return intercept(a.forget, func() error { return a.amender.Forget(c) })
+}
+
+func intercept(with func(func() error) error, proceed func() error) error {
+	if with == nil {
+		return proceed()
+	}
+	return with(proceed)
 }
 
 // buttons returns the officers for whom the page of a change has a button.
@@ -168,7 +189,7 @@ type countingAmender struct {
 	keyUses atomic.Int64
 }
 
-func (a *countingAmender) Sign(ctx context.Context, shown *roster.Change, officer record.Signer) (inForce bool, err error) {
+func (a *countingAmender) Sign(ctx context.Context, shown *roster.Change, officer record.Signer) error {
 	a.keyUses.Add(1)
 	return a.amender.Sign(ctx, shown, officer)
 }
@@ -249,7 +270,7 @@ func TestAKeyThatCannotSignChangesNothing(t *testing.T) {
 func TestThePageSignsOnlyWhatItHasShown(t *testing.T) {
 	r := openStaffRoom(t, 1)
 	r.insert("dpo-1")
-	elsewhere := admissionOf("p-0005")
+	elsewhere := admissionOf("p-0006")
 	elsewhere.Set("gateway", "gw-2")
 	before, first, second := r.policies(), r.preview(admissionOf("p-0005")), r.preview(elsewhere)
 	must.Lacks(t, r.page(first), "take-off")
@@ -257,7 +278,7 @@ func TestThePageSignsOnlyWhatItHasShown(t *testing.T) {
 	must.Equal(t, r.policies(), before+1)
 	must.Equal(t, r.buttons(second), nil)
 	r.sign(second, "dpo-1")
-	mustHave(t, r.page(second), "Another change was signed first")
+	mustHave(t, r.page(second), "Another change came first")
 	must.Equal(t, r.policies(), before+1)
 	must.Equal(t, r.server.roster().PatientsAt("gw-1"), []string{"p-0001", "p-0002", "p-0005"})
 
@@ -293,7 +314,7 @@ func TestARefusedAdmissionKeepsWhatWasTyped(t *testing.T) {
 			must.Lacks(t, page, unwanted)
 		}
 	}
-	must.Equal(t, len(r.server.desk.shown), 0)
+	must.Equal(t, len(r.server.openChanges()), 0)
 }
 
 func TestOfficersSignInTurn(t *testing.T) {
@@ -307,7 +328,7 @@ func TestOfficersSignInTurn(t *testing.T) {
 	must.Equal(t, r.buttons(change), []string{"dpo-2"})
 
 	r.start(t)
-	mustHave(t, r.page("/ward"), "A change for p-0005 awaits a signature.", `href="`+change+`"`)
+	mustHave(t, r.page("/ward"), "The admission of p-0005 awaits a signature.", `href="`+change+`"`)
 	mustHave(t, r.page("/ward/admit"), "Admit one resident at a time", `name="patient" value="p-0006"`)
 	mustHave(t, r.page(change), "Signed by dpo-1.", "1 more signature")
 	r.sign(change, "dpo-2")
@@ -323,8 +344,8 @@ func TestAHalfSignedChangeCanBeWithdrawn(t *testing.T) {
 	mustHave(t, r.page(change), "Withdraw this change")
 	r.post(change+"/withdraw", nil)
 	must.Lacks(t, r.page("/ward"), "awaits a signature")
-	code, _ := r.post(change+"/sign", url.Values{"officer": {"dpo-2"}})
-	must.Equal(t, code, http.StatusNotFound)
+	_, page := r.post(change+"/sign", url.Values{"officer": {"dpo-2"}})
+	mustHave(t, page, "This preview was cancelled")
 	must.Equal(t, r.policies(), before)
 }
 
@@ -384,15 +405,13 @@ func TestOnlyATrialSignsWithTheKeysInItsFolder(t *testing.T) {
 	}
 }
 
-func TestShownChangesAreBounded(t *testing.T) {
-	var d desk
-	for i := range maxShown + 1 {
-		d.keep(shownChange{Change: &roster.Change{Fingerprint: strconv.Itoa(i)}, isInForce: i > 0})
+func TestRecentDropsItsOldestKey(t *testing.T) {
+	var r recent[int]
+	for i := range maxRecent + 1 {
+		r.put(strconv.Itoa(i), 1)
+		r.put("0", 2)
 	}
-	_, hasOpenAdmission := d.find("0")
-	_, hasOldestOther := d.find("1")
-	_, hasNext := d.find("2")
-	must.Equal(t, []bool{hasOpenAdmission, hasOldestOther, hasNext}, []bool{true, false, true})
+	must.Equal(t, []int{r.get("0"), r.get("1"), r.get("2")}, []int{2, 0, 1})
 }
 
 func TestTheFormProposesTheUsualDoctors(t *testing.T) {

@@ -43,7 +43,7 @@ type Pages struct {
 func New(n *node.Node, ledger *chain.Follower, frame func(page string) web.Frame) *Pages {
 	s := &Pages{node: n, ledger: ledger, frame: frame, renderer: web.Renderer{Templates: templates, Log: n.Log}}
 	if n.Config.Role == config.RoleOperator {
-		s.desk = openDesk(n)
+		s.desk = openDesk(n, ledger)
 	}
 	return s
 }

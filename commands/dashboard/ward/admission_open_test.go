@@ -1,0 +1,320 @@
+package ward
+
+import (
+	"encoding/json"
+	"fmt"
+	"html"
+	"maps"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/commands/roster"
+	"statnet/internal/cli"
+	"statnet/roles/node/health"
+	"statnet/roles/querier/report/names"
+	"statnet/test/must"
+	"statnet/test/testkit"
+	"statnet/test/wardsim"
+	"statnet/test/wardtest"
+)
+
+// visit is an entry of a browser's history.
+type visit struct {
+	method, address string
+	code            int
+	page            string
+}
+
+// browse follows redirections.
+func (r *staffRoom) browse(method, address string, form url.Values) visit {
+	response := r.send(method, address, form)
+	if response.Code == http.StatusSeeOther {
+		return r.open(response.Header().Get("Location"))
+	}
+	return visit{method, address, response.Code, response.Body.String()}
+}
+
+func (r *staffRoom) open(address string) visit { return r.browse(http.MethodGet, address, nil) }
+
+// revisit is Back or a reload. No page is cached, so a browser can repeat only a GET without asking.
+func (r *staffRoom) revisit(v visit) visit {
+	r.Helper()
+	must.Equal(r.T, v.method, http.MethodGet)
+	return r.open(v.address)
+}
+
+var filledField = regexp.MustCompile(`type="hidden" name="(\w+)" value="([^"]*)"|name="(\w+)" value="([^"]*)"[^>]* checked`)
+
+// fill types fields, given as names and values, into a form, and presses Continue. It chooses no strap.
+func (r *staffRoom) fill(form visit, fields ...string) visit {
+	typed := url.Values{"none": {"on"}, "lost": {"on"}}
+	for _, m := range filledField.FindAllStringSubmatch(form.page, -1) {
+		typed.Add(m[1]+m[3], html.UnescapeString(m[2]+m[4]))
+	}
+	for field := range slices.Chunk(fields, 2) {
+		typed.Set(field[0], field[1])
+	}
+	return r.browse(http.MethodPost, "/ward/preview", typed)
+}
+
+// press presses a button of a change's page.
+func (r *staffRoom) press(change visit, button, officer string) visit {
+	return r.browse(http.MethodPost, change.address+"/"+button, url.Values{"officer": {officer}})
+}
+
+func (r *staffRoom) previewMove(patient, room, gateway string) visit {
+	return r.fill(r.open("/ward/patients/"+patient+"/move"), "room", room, "gateway", gateway)
+}
+
+func (r *staffRoom) previewDischarge(patient string) visit {
+	return r.fill(r.open("/ward/patients/" + patient + "/discharge"))
+}
+
+// stopAt presses Sign in a desk that stops where a function of at calls [halt], and starts the desk again.
+func (r *staffRoom) stopAt(at interceptedAmender, change visit, officer string) {
+	r.Helper()
+	at.amender = r.server.desk.policy
+	r.server.desk.policy = at
+	func() {
+		defer func() { must.Equal(r.T, recover(), any("halted")) }()
+		r.press(change, "sign", officer)
+	}()
+	r.start(r.T)
+}
+
+func halt(func() error) error { panic("halted") }
+
+func haltAfter(proceed func() error) error {
+	_ = proceed()
+	return halt(nil)
+}
+
+func TestTheRoomSurvivesAStopJustAfterTheSignature(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	r.insert("dpo-1")
+	must.OK(t, r.server.storeRoom("p-0002", "50"))
+	r.press(r.previewDischarge("p-0002"), "sign", "dpo-1")
+	change := r.fill(r.open("/ward/readmit"), "patient", "p-0002", "room", "77", "gateway", "gw-1")
+	r.stopAt(interceptedAmender{submit: haltAfter}, change, "dpo-1")
+	r.press(r.previewDischarge("p-0003"), "sign", "dpo-1")
+	must.Lacks(t, r.open("/ward/patients/p-0002").page, "Room 50")
+	mustHave(t, r.open("/ward/patients/p-0002").page, "Room 77")
+}
+
+func TestARoomThatCannotBeStoredIsStillTheOneShown(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	r.insert("dpo-1")
+	dir := r.server.node.Config.DataDir
+	testkit.Write(t, filepath.Join(dir, names.TableFile), "patient,name,place\np-0002,,50\n")
+	testkit.Write(t, filepath.Join(dir, names.EnteredFile), "{")
+	mustHave(t, r.press(r.previewMove("p-0002", "77", "gw-2"), "sign", "dpo-1").page, "Room 77")
+	mustHave(t, r.open("/ward").page, "A change cannot be read or stored.")
+	must.OK(t, os.Remove(filepath.Join(dir, names.EnteredFile)))
+	must.Lacks(t, r.open("/ward").page, "A change cannot")
+	must.Equal(t, names.Read(dir).All().Of("p-0002").Place, "77")
+}
+
+func TestAChangeWithoutAnAnswerStaysUntilTheLedgerHasDecided(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	r.insert("dpo-1")
+	var arrive func() error
+	r.server.desk.policy = interceptedAmender{amender: r.server.desk.policy, submit: func(proceed func() error) error {
+		arrive = proceed
+		return &cli.Error{Code: cli.Unavailable, What: "submit the change", Cause: "context deadline exceeded"}
+	}}
+	change := r.previewMove("p-0001", "77", "gw-2")
+	for _, button := range []string{"sign", "withdraw", "edit", "again"} {
+		page := r.press(change, button, "dpo-1").page
+		mustHave(t, page, "The outcome is not known yet")
+		for _, unwanted := range []string{"failed", "back on", "deadline", "/withdraw"} {
+			must.Lacks(t, page, unwanted)
+		}
+	}
+	mustHave(t, r.previewDischarge("p-0001").page, "An officer has signed another change for p-0001.")
+	mustHave(t, r.open("/ward").page, "The move of p-0001 to Room 77 is signed, but its outcome is not known yet.")
+	must.OK(t, arrive())
+	must.Lacks(t, r.open("/ward").page, "not known yet")
+	mustHave(t, r.revisit(change).page, "The resident in Room 77")
+}
+
+func TestCancelAndBackAfterTheSignatureAreTooLate(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	r.insert("dpo-1")
+	form := r.open("/ward/patients/p-0001/discharge")
+	change := r.fill(form, "worn", "7")
+	r.press(change, "sign", "dpo-1")
+	for _, late := range []visit{r.press(change, "withdraw", ""), r.press(change, "edit", ""), r.revisit(form), r.fill(form, "worn", "7")} {
+		mustHave(t, late.page, "Too late", "The discharge of p-0001", `href="/ward/readmit"`)
+	}
+	mustHave(t, r.revisit(change).page, "The resident is discharged")
+}
+
+func TestBackAndContinueReplaceTheFormsChange(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	r.insert("dpo-1")
+	form := r.open("/ward/admit")
+	r.fill(form, "room", "21", "gateway", "gw-1")
+	r.start(t)
+	form = r.revisit(form)
+	r.press(r.fill(form, "room", "12", "gateway", "gw-2"), "sign", "dpo-1")
+	must.Lacks(t, r.open("/ward").page, "Room 21")
+	must.Equal(t, r.roomOf("p-0005"), "12")
+	mustHave(t, form.page, `name="room" value="21"`)
+
+	refused := r.fill(r.open("/ward/admit"), "room", "14")
+	mustHave(t, r.revisit(refused).page, "No gateway is chosen.", `name="room" value="14"`)
+}
+
+func TestTheAnswersCanBeChangedAfterAReloadOrASecondClick(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	change := r.previewMove("p-0001", "77", "gw-2")
+	r.press(change, "edit", "")
+	form := r.press(change, "edit", "")
+	mustHave(t, form.page, `name="room" value="77"`)
+	mustHave(t, r.revisit(form).page, `name="room" value="77"`, change.address+"/withdraw")
+
+	changed := r.fill(form, "room", "78")
+	must.Equal(t, r.fill(form, "room", "78").address, changed.address)
+	must.Lacks(t, r.open("/ward").page, "Room 77")
+	for range 2 {
+		must.Equal(t, r.press(changed, "withdraw", "").address, "/ward")
+	}
+	must.Lacks(t, r.open("/ward").page, "Room 78")
+}
+
+func TestWardListsEveryUnfinishedChange(t *testing.T) {
+	r := openStaffRoom(t, 2)
+	r.insert("dpo-1", "dpo-2")
+	move := r.previewMove("p-0001", "77", "gw-2")
+	discharge := r.previewDischarge("p-0002")
+	r.previewDischarge("p-0003")
+	r.fill(r.open("/ward/patients/p-0003/move"), "room", "5", "gateway", "gw-1") // in place of her discharge
+	mustHave(t, r.open("/ward").page, "The move of p-0001 to Room 77 awaits its signature.", "The discharge of p-0002 awaits", "The move of p-0003")
+	must.Lacks(t, r.open("/ward").page, "The discharge of p-0003")
+	swap := r.fill(r.open("/ward/patients/p-0001/strap"))
+	mustHave(t, r.open("/ward").page, "The change of strap for p-0001 awaits")
+	mustHave(t, r.press(move, "sign", "dpo-1").page, "cancelled or replaced", swap.address)
+
+	r.press(discharge, "sign", "dpo-1")
+	r.press(swap, "sign", "dpo-1")
+	r.press(swap, "sign", "dpo-2")
+	r.start(t)
+	mustHave(t, r.open("/ward").page, "The discharge of p-0002 was not made.")
+	again := r.press(discharge, "again", "")
+	must.Equal(t, r.press(discharge, "again", "").address, again.address)
+	mustHave(t, again.page, "Discharge p-0002?")
+	must.Lacks(t, r.open("/ward").page, "p-0002 was not made")
+}
+
+func TestThePagesSayThatTheLedgerHasStopped(t *testing.T) {
+	verifier := func(id, state, leader string) health.Node {
+		return health.Node{Path: "verifier/" + id, Role: "verifier", Health: state, Detail: map[string]string{"leader": leader}}
+	}
+	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
+	for third, hasStopped := range map[string]bool{"v1": false, "": true} {
+		nodes := []health.Node{verifier("v1", "ok", "v1"), verifier("v2", "ok", "v1"), verifier("v3", "ok", third), verifier("v4", "unreachable", "")}
+		needs := fmt.Sprint(wardOf(wardsim.Judge(&health.Cluster{Nodes: nodes}, nil, nil, now), nil, now).Needs)
+		must.Equal(t, strings.Contains(needs, "Queries work"), !hasStopped)
+		must.Equal(t, strings.Contains(needs, "records have stopped"), hasStopped)
+	}
+}
+
+// listedGateways returns each patient's gateway according to `statnet patient list`.
+func (r *staffRoom) listedGateways() map[string]string {
+	r.Helper()
+	out, _, err := wardtest.Type(r.Context(), roster.PatientCommands()[3], "--output", "json", "--config", wardtest.File(r.ward, "op-1"))
+	must.OK(r.T, err)
+	var list roster.Patients
+	must.OK(r.T, json.Unmarshal([]byte(out), &list))
+	gateways := map[string]string{}
+	for _, p := range list.Patients {
+		gateways[p.ID] = p.Gateway
+	}
+	return gateways
+}
+
+var cardOrRow = regexp.MustCompile(`aria-labelledby="(gw-\d)"|aria-label="Discharge ([\w-]+)"`)
+
+// mustAgree checks that Ward and `patient list` agree, and where a resident is. Her gateway is "" if she is absent.
+func (r *staffRoom) mustAgree(patient, gateway, room string) (ward string) {
+	r.Helper()
+	resident, listed := r.open("/ward/patients/"+patient).page, r.listedGateways()
+	ward, shown, card := r.open("/ward").page, map[string]string{}, ""
+	for _, m := range cardOrRow.FindAllStringSubmatch(ward, -1) {
+		if m[1] != "" {
+			card = m[1]
+		} else {
+			shown[m[2]] = card
+		}
+	}
+	must.Equal(r.T, shown, listed)
+	must.Equal(r.T, listed[patient], gateway)
+	if gateway != "" {
+		mustHave(r.T, resident, "The resident in Room "+room+" ("+patient+")", "<dd>"+gateway+"</dd>")
+	}
+	return ward
+}
+
+func TestTheDeskIsStoppedAtEveryStepOfASignature(t *testing.T) {
+	steps := map[string]struct {
+		at      interceptedAmender
+		isTaken bool
+	}{
+		"before the ledger has the record": {interceptedAmender{submit: halt}, false},
+		"before the room is stored":        {interceptedAmender{submit: haltAfter}, true},
+		"before the change is deleted":     {interceptedAmender{forget: halt}, true},
+		"before the page is sent":          {interceptedAmender{forget: haltAfter}, true},
+	}
+	for _, officers := range [][]string{{"dpo-1"}, {"dpo-1", "dpo-2"}} {
+		t.Run(strings.Join(officers, " and "), func(t *testing.T) {
+			t.Parallel()
+			r := openStaffRoom(t, len(officers))
+			for i, name := range slices.Sorted(maps.Keys(steps)) {
+				patient, gateway, room := fmt.Sprintf("p-%04d", 5+i), "", ""
+				for _, next := range []struct{ form, gateway, room string }{
+					{"/ward/admit", "gw-1", "11"}, {"/ward/patients/" + patient + "/move", "gw-2", "22"},
+					{"/ward/patients/" + patient + "/discharge", "", ""}, {"/ward/readmit", "gw-1", "33"},
+				} {
+					t.Logf("%s, stopped %s", next.form, name)
+					change := r.fill(r.open(next.form), "patient", patient, "room", next.room, "gateway", next.gateway)
+					r.insert(officers...)
+					for n, officer := range officers {
+						if i == 0 { // the desk also stops before each signature
+							r.start(t)
+							mustHave(t, r.mustAgree(patient, gateway, room), change.address, "awaits")
+						}
+						if n < len(officers)-1 {
+							r.press(change, "sign", officer)
+						}
+					}
+					r.stopAt(steps[name].at, change, officers[len(officers)-1])
+					r.insert()
+					if !steps[name].isTaken {
+						mustHave(t, r.mustAgree(patient, gateway, room), change.address, "not known yet")
+						r.press(change, "sign", "") // Send again
+					}
+					gateway, room = next.gateway, next.room
+					must.Lacks(t, r.mustAgree(patient, gateway, room), "/ward/changes/")
+				}
+			}
+		})
+	}
+}
+
+func TestWardsWordsAboutANewStay(t *testing.T) {
+	for typed, want := range map[string]string{"12": "Room 12", "3b": "Room 3b", "12 bed 2": "Room 12 bed 2", "2nd floor": "2nd floor", "12th": "12th"} {
+		must.Equal(t, nameRoom(typed), want)
+	}
+	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
+	returned := health.Patient{ID: "p-1", At: now, Arrived: now, Condition: health.Silent, Patch: health.PatchState{LastBeat: now.Add(-time.Hour)}}
+	must.Equal(t, patchOf(returned, names.Person{}, now).Last, "none yet")
+	admitted := reportedWard(now, map[string][]string{"gw-1": {"p-1", "p-2"}}, map[string][]health.PatchState{"gw-1": {{Patient: "p-1", State: "running", LastBeat: now}}})
+	must.Lacks(t, fmt.Sprint(wardOf(admitted, nil, now).Needs), "clocks")
+}
