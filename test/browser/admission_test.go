@@ -114,10 +114,15 @@ func (n *nurse) isRefused(name, field, text string) {
 	n.look("stay-refused-" + name)
 }
 
-// goBack presses the browser's Back, and waits for an element.
+// goBack presses the browser's Back, and waits until the page that was left has been loaded again.
 func (n *nurse) goBack(selector string) {
 	n.Helper()
-	n.do("go back", chromedp.NavigateBack(), chromedp.WaitVisible(selector))
+	left := get(n.tab, "go back", chromedp.Evaluate[float64](`setTimeout(() => history.back()); Date.now()`))
+	awaitSlowly(n.T, "the earlier page", func() bool {
+		isLoaded, _ := chromedp.Run(n.ctx, chromedp.Evaluate[bool](fmt.Sprintf( // it fails while the page changes
+			`performance.timeOrigin >= %f && document.readyState == "complete" && !!document.querySelector(%q)`, left, selector)))
+		return isLoaded
+	})
 }
 
 // await waits until the page has refreshed itself to show a text.

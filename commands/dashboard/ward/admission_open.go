@@ -122,7 +122,8 @@ func describeOpen(c *roster.Change, known names.Persons) (need, link) {
 	case c.Stage == roster.Dropped:
 		return need{name + " was not made.", "Another change came first. Check it again, or cancel it."}, link{"Check again", page}
 	case c.Stage == roster.Undecided:
-		return need{name + " is signed, but its outcome is not known yet.", "Put no strap on her until it is."}, link{"Continue", page}
+		return need{name + " is signed, but its outcome is not known yet.",
+			"Until it is, check her yourself, and put no strap on her, even if another line here says so."}, link{"Continue", page}
 	case len(c.Signed) > 0:
 		return need{name + " awaits a signature.", "It needs " + cli.Count(c.Needed, "officer") + ", and is signed by " +
 			strings.Join(signersOf(c), " and ") + "."}, link{"Check and sign", page}

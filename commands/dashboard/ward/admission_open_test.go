@@ -139,6 +139,7 @@ func TestAChangeWithoutAnAnswerStaysUntilTheLedgerHasDecided(t *testing.T) {
 	}
 	mustHave(t, r.previewDischarge("p-0001").page, "An officer has signed another change for p-0001.")
 	mustHave(t, r.open("/ward").page, "The move of p-0001 to Room 77 is signed, but its outcome is not known yet.")
+	mustHave(t, r.open("/ward/patients/p-0001").page, "The outcome is not known yet")
 	must.OK(t, arrive())
 	must.Lacks(t, r.open("/ward").page, "not known yet")
 	mustHave(t, r.revisit(change).page, "The resident in Room 77")
@@ -161,7 +162,6 @@ func TestBackAndContinueReplaceTheFormsChange(t *testing.T) {
 	r.insert("dpo-1")
 	form := r.open("/ward/admit")
 	r.fill(form, "room", "21", "gateway", "gw-1")
-	r.start(t)
 	form = r.revisit(form)
 	r.press(r.fill(form, "room", "12", "gateway", "gw-2"), "sign", "dpo-1")
 	must.Lacks(t, r.open("/ward").page, "Room 21")
@@ -170,6 +170,9 @@ func TestBackAndContinueReplaceTheFormsChange(t *testing.T) {
 
 	refused := r.fill(r.open("/ward/admit"), "room", "14")
 	mustHave(t, r.revisit(refused).page, "No gateway is chosen.", `name="room" value="14"`)
+	r.fill(refused, "room", "15", "gateway", "gw-1")
+	r.start(t)
+	mustHave(t, r.revisit(refused).page, `name="room" value="15"`)
 }
 
 func TestTheAnswersCanBeChangedAfterAReloadOrASecondClick(t *testing.T) {
@@ -213,6 +216,15 @@ func TestWardListsEveryUnfinishedChange(t *testing.T) {
 	must.Lacks(t, r.open("/ward").page, "p-0002 was not made")
 }
 
+func TestAPreviewKeepsTheSizeOfCohortsForItsExactChange(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	r.insert("dpo-1")
+	r.press(r.previewDischarge("p-0002"), "sign", "dpo-1")
+	plain, exact, _ := strings.Cut(r.previewDischarge("p-0003").page, "<details")
+	must.Lacks(t, plain, "min_cohort")
+	mustHave(t, exact, "min_cohort")
+}
+
 func TestThePagesSayThatTheLedgerHasStopped(t *testing.T) {
 	verifier := func(id, state, leader string) health.Node {
 		return health.Node{Path: "verifier/" + id, Role: "verifier", Health: state, Detail: map[string]string{"leader": leader}}
@@ -222,7 +234,7 @@ func TestThePagesSayThatTheLedgerHasStopped(t *testing.T) {
 		nodes := []health.Node{verifier("v1", "ok", "v1"), verifier("v2", "ok", "v1"), verifier("v3", "ok", third), verifier("v4", "unreachable", "")}
 		needs := fmt.Sprint(wardOf(wardsim.Judge(&health.Cluster{Nodes: nodes}, nil, nil, now), nil, now).Needs)
 		must.Equal(t, strings.Contains(needs, "Queries work"), !hasStopped)
-		must.Equal(t, strings.Contains(needs, "records have stopped"), hasStopped)
+		must.Equal(t, strings.Contains(needs, "queries have stopped"), hasStopped)
 	}
 }
 
@@ -256,7 +268,7 @@ func (r *staffRoom) mustAgree(patient, gateway, room string) (ward string) {
 	}
 	must.Equal(r.T, shown, listed)
 	must.Equal(r.T, listed[patient], gateway)
-	if gateway != "" {
+	if gateway != "" && !strings.Contains(ward, "not known yet") {
 		mustHave(r.T, resident, "The resident in Room "+room+" ("+patient+")", "<dd>"+gateway+"</dd>")
 	}
 	return ward

@@ -37,6 +37,12 @@ type residentPage struct {
 
 func (s *Pages) serveResident(w http.ResponseWriter, r *http.Request) {
 	id, census := r.PathValue("patient"), s.takeCensus(r.Context())
+	for _, c := range s.openChanges() {
+		if c.Patient == id && c.Stage == roster.Undecided { // it is not known which strap is hers
+			seeOther(w, r, addressOfChange(c))
+			return
+		}
+	}
 	if census.IsCurrent && !s.hadStay(id) {
 		s.renderError(w, http.StatusNotFound, "This resident is not admitted", "Ward lists the present residents.")
 		return
