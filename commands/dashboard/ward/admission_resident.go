@@ -37,11 +37,17 @@ type residentPage struct {
 
 func (s *Pages) serveResident(w http.ResponseWriter, r *http.Request) {
 	id, census := r.PathValue("patient"), s.takeCensus(r.Context())
+	for _, c := range s.openChanges() {
+		if c.Patient == id && c.Stage == roster.Undecided { // it is not known which strap is hers
+			seeOther(w, r, addressOfChange(c))
+			return
+		}
+	}
 	if census.IsCurrent && !s.hadStay(id) {
 		s.renderError(w, http.StatusNotFound, "This resident is not admitted", "Ward lists the present residents.")
 		return
 	}
-	files := names.Read(s.node.Config.DataDir)
+	files := s.readNames()
 	p := residentOf(id, census, files.All().Of(id), time.Now())
 	_, p.HasEntry = files.Entered[id]
 	p.HasReturned = s.hasReturned(id)
