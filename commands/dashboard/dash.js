@@ -1,6 +1,9 @@
 // The pages work without this script, which mainly updates them without a reload.
 "use strict";
-const page = document.body.dataset, lost = document.getElementById("lost"), print = document.getElementById("print");
+const page = document.body.dataset, print = document.getElementById("print");
+// The script makes the one element that it needs on every page, so that no template can lack it.
+const lost = Object.assign(document.createElement("span"), { id: "lost", role: "status" });
+(document.querySelector(".end, .foot") ?? document.body).append(lost);
 // The session's cookie is valid only under its base path. Local storage belongs to this port alone, so it can lead a bookmark there.
 const base = location.pathname.match(/^\/s\/\w+/)?.[0];
 try {
@@ -78,20 +81,28 @@ function openResult(address) {
 }
 // A page without live parts only asks whether the dashboard still runs.
 const isLive = () => page.renew && page.every;
-async function renew() {
+// fetchPage returns the dashboard's answer with its text, or null if there is none.
+async function fetchPage(address, options) {
   try {
-    const answer = await fetch(isLive() ? page.renew : "/dash.js", { signal: AbortSignal.timeout(60_000) });
-    if (answer.status === 403) return location.replace("/"); // another browser has signed in
-    if (answer.status === 404 && isLive()) return location.replace(page.renew); // that page says what has become of this one
-    if (!answer.ok) throw new Error(answer.status);
-    if (answer.redirected && document.getElementById("awaited")) return openResult(answer.url);
-    const text = await answer.text();
-    showRunning();
-    if (isLive()) update(text);
+    const answer = await fetch(address, { signal: AbortSignal.timeout(60_000), ...options });
+    return Object.assign(answer, { html: await answer.text() });
   } catch {
-    showStopped();
+    return null;
   }
-  follow();
+}
+// Only the answer decides whether the dashboard has stopped. An error of this script reaches the console.
+async function renew() {
+  const answer = await fetchPage(isLive() ? page.renew : "/dash.js");
+  if (answer?.status === 403) return location.replace("/"); // another browser has signed in
+  if (answer?.status === 404 && isLive()) return location.replace(page.renew); // that page says what has become of this one
+  if (answer?.ok && answer.redirected && document.getElementById("awaited")) return openResult(answer.url);
+  try {
+    if (!answer?.ok) return showStopped();
+    showRunning();
+    if (isLive()) update(answer.html);
+  } finally {
+    follow();
+  }
 }
 function follow() {
   setTimeout(renew, (isLive() ? page.every : 30) * 1000);

@@ -20,6 +20,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/page"
+	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 
 	"statnet/roles/node/fleet"
@@ -84,7 +85,7 @@ func demo(t *testing.T, args ...string) (entrance func() string) {
 	return pages(t, append([]string{"demo", "--proofs=false", "--dashboard"}, args...)...)
 }
 
-// tab is a browser tab that fails the test if a page makes an external request.
+// tab is a browser tab that fails the test if a page makes an external request, or its script throws an error.
 type tab struct {
 	*testing.T
 	ctx  context.Context
@@ -125,6 +126,9 @@ func (b *tab) another() *tab {
 	err := chromedp.Listen(ctx, func(event any) {
 		if e, ok := event.(*network.EventRequestWillBeSent); ok && !b.mayRequest(e.Request.URL) {
 			b.Errorf("a page asks for %s", e.Request.URL)
+		}
+		if e, ok := event.(*runtime.EventExceptionThrown); ok {
+			b.Errorf("a script fails: %v", e.ExceptionDetails)
 		}
 	})
 	if err == nil {
