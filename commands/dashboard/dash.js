@@ -93,7 +93,7 @@ async function fetchPage(address, options) {
 // Only the answer decides whether the dashboard has stopped. An error of this script reaches the console.
 async function renew() {
   const answer = await fetchPage(isLive() ? page.renew : "/dash.js");
-  if (answer?.status === 403) return location.replace("/"); // another browser has signed in
+  if (answer?.status === 403 && !typedNotes().length) return location.replace("/"); // another browser has signed in
   if (answer?.status === 404 && isLive()) return location.replace(page.renew); // that page says what has become of this one
   if (answer?.ok && answer.redirected && document.getElementById("awaited")) return openResult(answer.url);
   try {
@@ -103,6 +103,37 @@ async function renew() {
   } finally {
     follow();
   }
+}
+// Every button of a patient's page sends all its notes. Links, Print and the browser's own buttons need the script for that.
+const notes = document.getElementById("notes");
+const typedNotes = () => [...document.querySelectorAll("textarea[form=notes]")].filter(field => field.value !== field.defaultValue);
+const notesToSend = () => new URLSearchParams([notes.elements.seen, ...typedNotes()].map(field => [field.name, field.value]));
+// saveAndClick stores the notes, renews the parts of the page that show them, and then clicks a control.
+async function saveAndClick(control) {
+  const fields = typedNotes();
+  document.body.inert = true;
+  const answer = await fetchPage(notes.action, { method: "POST", body: notesToSend() });
+  document.body.inert = false;
+  if (!answer?.ok) return alert("Your note could not be saved, so this page stays open. Copy the note before you leave.");
+  for (const field of fields) field.defaultValue = field.value;
+  const now = new DOMParser().parseFromString(answer.html, "text/html");
+  if (now.querySelector("[name=seen]")?.value !== notes.elements.seen.value) return location.reload(); // a newer result has arrived
+  for (const part of now.querySelectorAll("[data-noted]")) document.querySelector(`[data-noted="${part.dataset.noted}"]`)?.replaceWith(part);
+  control.click();
+}
+if (notes) {
+  let isSent = false;
+  notes.addEventListener("submit", () => { isSent = true; });
+  addEventListener("input", () => { isSent = false; });
+  addEventListener("pagehide", () => { if (!isSent && typedNotes().length) navigator.sendBeacon(notes.action, notesToSend()); });
+  addEventListener("click", event => {
+    const control = event.target.closest("a[href]:not([href^='#']), #print");
+    const opensAnotherTab = event.ctrlKey || event.metaKey || event.shiftKey;
+    if (!control || opensAnotherTab || !typedNotes().length) return;
+    event.preventDefault();
+    event.stopPropagation();
+    saveAndClick(control);
+  }, { capture: true });
 }
 function follow() {
   setTimeout(renew, (isLive() ? page.every : 30) * 1000);

@@ -16,7 +16,7 @@ import (
 )
 
 // queryMoment queries a patient's trend and ECG of the hour around a time, and returns to her page.
-// With the field "at" the result opens on the nearest strip, and with "around" on its finding.
+// With the field "at" or "time" the result opens on the nearest strip, and with "around" on its finding.
 func (s *server) queryMoment(w http.ResponseWriter, r *http.Request) {
 	patient := r.PathValue("patient")
 	t := &task{Title: "ECG of " + patient, Statistic: stat.Course, Asked: time.Now(), patient: patient}
@@ -32,17 +32,19 @@ func (s *server) queryMoment(w http.ResponseWriter, r *http.Request) {
 func (s *server) queueMoment(r *http.Request, t *task) *explain.Text {
 	now := time.Now()
 	_, newest := querier.WindowEndingNow(0, now)
-	at, err := parseMoment(cmp.Or(r.PostFormValue("at"), r.PostFormValue("around")))
+	at, err := parseMoment(cmp.Or(r.PostFormValue("at"), r.PostFormValue("around"), r.PostFormValue("time")))
 	switch {
 	case err != nil:
 		return &explain.Text{What: "The time cannot be read", Next: "enter a date and a time of day"}
 	case !at.Before(newest):
 		return &explain.Text{What: "There is no ECG of that time yet", Cause: "Recordings can be queried up to " + web.FormatDayTime(newest, now), Next: "check the date, or try again later"}
+	case now.Sub(hourAround(at)) > 90*24*time.Hour: // older data is stored by the hour, and gives no trend
+		return &explain.Text{What: "The ECG of " + web.FormatDateTime(at, now) + " cannot be queried", Cause: "Strips can be queried for 90 days", Next: "check the date and its year"}
 	case !mayECG(s.workspace.roster(), s.workspace.querier.ID, t.patient):
 		return &explain.Text{What: "You may not see this patient’s ECG", Cause: "The access policy does not allow it", Next: "ask an operator for permission"}
 	}
 	from := hourAround(at)
-	if r.PostForm.Has("at") {
+	if !r.PostForm.Has("around") {
 		t.Title, t.moment = t.Title+" near "+web.FormatDayTime(at, now), at
 	} else {
 		t.Title += " from " + web.FormatDayTime(from, now)

@@ -28,6 +28,7 @@ func TestTheECGOfAMomentIsQueriedForItsWholeHour(t *testing.T) {
 			{"p-0001", pause.Add(48 * time.Minute).Local().Format(typedMoment), "03:30 to 04:30"},
 			{"p-0001", "2026-12-22T08:24:59Z", "08:00 to 08:25"},
 			{"p-0001", "2026-12-22T08:25:00Z", "no ECG of that time yet"},
+			{"p-0001", "2025-12-22T03:12:00Z", "check the date and its year"},
 			{"p-0001", "soon", "cannot be read"},
 			{"p-0002", "2026-12-22T03:12:00Z", "may not see"},
 		} {

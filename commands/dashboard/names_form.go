@@ -3,10 +3,12 @@ package dashboard
 import (
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -30,47 +32,42 @@ type nameForm struct {
 
 	Namesake string // another present patient with the name and date of birth of Entry
 
-	from, of string // the page that linked here, and its result if that is not today's
-}
-
-// nameAddress returns the address of a patient's form. from is "today", "patient", "ward" or "", and of is a result's id or "".
-func nameAddress(patient, from, of string) string {
-	query := url.Values{}
-	if from != "" {
-		query.Set("from", from)
-	}
-	if of != "" {
-		query.Set("of", of)
-	}
-	return (&url.URL{Path: "/names/" + patient, RawQuery: query.Encode()}).String()
+	from string     // the page that linked here
+	view url.Values // of that page; see [viewOf]
 }
 
 // NameAddress returns the address of the form for the row's patient.
 func (r row) NameAddress() string {
-	return nameAddress(r.Patient, "today", strings.TrimPrefix(r.Of, "?of="))
+	view, _ := url.ParseQuery(strings.TrimPrefix(r.Of, "?")) // the dashboard has encoded it
+	return nameForm{Patient: r.Patient, from: "today", view: view}.Address()
 }
 
 // NameAddress returns the address of the form for the page's patient.
 func (p patientPage) NameAddress() string {
-	return nameAddress(p.Patient.Patient, "patient", strings.TrimPrefix(p.Day.Of, "?of="))
+	return nameForm{Patient: p.Patient.Patient, from: "patient", view: p.Action.Query()}.Address()
 }
 
 // Address returns the form's own address.
-func (f nameForm) Address() string { return nameAddress(f.Patient, f.from, f.of) }
+func (f nameForm) Address() string {
+	query := url.Values{}
+	maps.Copy(query, f.view)
+	if f.from != "" {
+		query.Set("from", f.from)
+	}
+	return (&url.URL{Path: "/names/" + f.Patient, RawQuery: query.Encode()}).String()
+}
 
 // Back returns the address of the page that linked to the form.
 func (f nameForm) Back() string {
-	switch {
+	switch of := f.view.Get("of"); {
 	case f.from == "ward":
 		return "/ward"
-	case f.from == "today" && f.of == "":
+	case f.from == "today" && of == "":
 		return "/"
 	case f.from == "today":
-		return "/answers/" + url.PathEscape(f.of)
-	case f.from == "patient" && f.of == "":
-		return "/patients/" + f.Patient
+		return "/answers/" + url.PathEscape(of)
 	case f.from == "patient":
-		return "/patients/" + f.Patient + "?of=" + url.QueryEscape(f.of)
+		return (&url.URL{Path: "/patients/" + f.Patient, RawQuery: f.view.Encode()}).String()
 	}
 	return "/names"
 }
@@ -86,8 +83,8 @@ func (f nameForm) Revision() string {
 // findName returns the form of the patient that a request names. It responds with 404 if the user may not name her.
 func (s *server) findName(w http.ResponseWriter, r *http.Request) (f nameForm, files names.Files, ok bool) {
 	files = s.workspace.readNames()
-	f = nameForm{Frame: s.frame("Names"), Patient: r.PathValue("patient"), Faults: files.Faults(), from: r.FormValue("from"), of: r.FormValue("of")}
-	if !s.workspace.mayName(f.Patient, f.of, files.Entered) {
+	f = nameForm{Frame: s.frame("Names"), Patient: r.PathValue("patient"), Faults: files.Faults(), from: r.FormValue("from"), view: viewOf(r)}
+	if !s.workspace.mayName(f.Patient, f.view.Get("of"), files.Entered) {
 		s.renderError(w, http.StatusNotFound, "There is no such patient", "You can name only the patients whom your pages show. "+strings.Join(f.Faults, " "))
 		return f, files, false
 	}
@@ -95,21 +92,16 @@ func (s *server) findName(w http.ResponseWriter, r *http.Request) (f nameForm, f
 		f.Line, f.Typed = &line, line
 	}
 	if entry, ok := files.Entered[f.Patient]; ok {
-		f.Entry, f.Typed, f.Namesake = &entry, entry, s.findNamesake(f.Patient, entry, files.All())
+		f.Entry, f.Typed, f.Namesake = &entry, entry, findNamesake(f.Patient, files.All(), s.workspace.presentPatients())
 	}
 	return f, files, true
 }
 
 // findNamesake returns another present patient with a patient's name and date of birth, or "".
-func (s *server) findNamesake(patient string, who names.Person, known names.Persons) string {
-	present := s.workspace.presentPatients()
-	if who.Name == "" || who.Born == "" || !slices.Contains(present, patient) {
-		return ""
-	}
-	for _, id := range present {
-		if other := known.Of(id); id != patient && strings.EqualFold(other.Name, who.Name) && other.Born == who.Born {
-			return id
-		}
+func findNamesake(patient string, known names.Persons, present []string) string {
+	isNamesake := func(id string) bool { return id != patient && known.Of(id).IsNamesakeOf(known.Of(patient)) }
+	if i := slices.IndexFunc(present, isNamesake); i >= 0 && slices.Contains(present, patient) {
+		return present[i]
 	}
 	return ""
 }
@@ -157,6 +149,9 @@ func (s *server) storeName(w http.ResponseWriter, r *http.Request) {
 	case !isDeletion && !fits:
 		refuse(http.StatusUnprocessableEntity, fmt.Sprintf("Shorten each field to %d characters.", maxField))
 		return
+	case !isDeletion && typed.HasImpossibleBirth(time.Now()):
+		refuse(http.StatusUnprocessableEntity, "The date of birth is no day of the last 120 years. Write it as in 1950-03-12.")
+		return
 	case r.PostFormValue("revision") != f.Revision():
 		refuse(http.StatusConflict, "This patient’s details have changed since you opened the page. Compare them with yours, and press the button again.")
 		return
@@ -168,7 +163,7 @@ func (s *server) storeName(w http.ResponseWriter, r *http.Request) {
 	} else {
 		files.Entered[f.Patient] = typed
 	}
-	if !isDeletion && s.findNamesake(f.Patient, typed, files.All()) != "" {
+	if !isDeletion && findNamesake(f.Patient, files.All(), s.workspace.presentPatients()) != "" {
 		next = f.Address() // which says so
 	}
 	if err := names.WriteEntered(files.Dir, files.Entered); err != nil {

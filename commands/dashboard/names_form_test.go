@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"html"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -216,6 +217,6 @@ func TestNoNameIsWrittenWhileAnotherDashboardWrites(t *testing.T) {
 func TestTheFormLeadsBackOnlyToTheDashboard(t *testing.T) {
 	for _, tt := range [][3]string{{"", "", "/names"}, {"//example.org", "", "/names"}, {"ward", "", "/ward"}, {"today", "", "/"},
 		{"today", "../../x", "/answers/..%2F..%2Fx"}, {"patient", "", "/patients/p-1"}, {"patient", "ab", "/patients/p-1?of=ab"}} {
-		must.Equal(t, nameForm{Patient: "p-1", from: tt[0], of: tt[1]}.Back(), tt[2])
+		must.Equal(t, nameForm{Patient: "p-1", from: tt[0], view: viewOf(httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/?of="+tt[1], nil))}.Back(), tt[2])
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
+	"time"
 
 	"statnet/commands/dashboard/web"
 	"statnet/roles/querier/report/names"
@@ -20,8 +22,9 @@ type namesPage struct {
 
 type namedPatient struct {
 	names.Person
-	Patient string
-	InTable bool // the details come from names.TableFile
+	Patient   string
+	InTable   bool          // the details come from names.TableFile
+	Overruled *names.Person // her line of that file, if her entry differs from it
 }
 
 // presentPatients returns the pseudonyms that the user may see on the page Ward.
@@ -56,17 +59,48 @@ func (d *workspace) mayName(patient, of string, entered names.Persons) bool {
 func (s *server) serveNames(w http.ResponseWriter, _ *http.Request) {
 	files, present := s.workspace.readNames(), s.workspace.presentPatients()
 	p := namesPage{Frame: s.frame("Names"), Faults: files.Faults(), Folder: files.Dir}
+	p.Faults = append(p.Faults, s.workspace.checkNames(files, present)...)
 	known := files.All()
-	for _, id := range present {
+	named := func(id string) namedPatient {
 		_, isEntered := files.Entered[id]
-		p.Present = append(p.Present, namedPatient{known[id], id, !isEntered && known[id] != names.Person{}})
+		n := namedPatient{Person: known[id], Patient: id, InTable: !isEntered && known[id] != names.Person{}}
+		if line := files.Table[id]; isEntered && line != (names.Person{}) && line != n.Person {
+			n.Overruled = &line
+		}
+		return n
+	}
+	for _, id := range present {
+		p.Present = append(p.Present, named(id))
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(files.Entered), web.CompareNatural) {
 		if !slices.Contains(present, id) {
-			p.Former = append(p.Former, namedPatient{Person: known[id], Patient: id})
+			p.Former = append(p.Former, named(id))
 		}
 	}
 	s.pages.Render(w, "names", p)
+}
+
+// checkNames says in sentences which of the names that could be read are probably mistyped.
+func (d *workspace) checkNames(files names.Files, present []string) (faults []string) {
+	var unknown []string
+	for _, id := range slices.SortedFunc(maps.Keys(files.Table), web.CompareNatural) {
+		if _, hasLeft := d.endedStay(id); !hasLeft && !slices.Contains(present, id) {
+			unknown = append(unknown, id)
+		}
+	}
+	if len(unknown) > 0 {
+		faults = append(faults, names.TableFile+" has "+strings.Join(unknown, ", ")+", but this page has no such patient. Compare each pseudonym with the slip of the admission.")
+	}
+	known := files.All()
+	for i, id := range present {
+		if other := findNamesake(id, known, present[i:]); other != "" {
+			faults = append(faults, id+" and "+other+" have the same name and date of birth. One of the two is wrong: compare both with their slips.")
+		}
+		if known[id].HasImpossibleBirth(time.Now()) {
+			faults = append(faults, "The date of birth of "+id+" is no day of the last 120 years.")
+		}
+	}
+	return faults
 }
 
 // detailsOf returns all but the name, as written.

@@ -55,10 +55,6 @@ func (p patient) ReadingSummary() string {
 // summariseReadings words the readings of a finding's events, and that of the most urgent one if
 // they differ.
 func summariseReadings(f found, events []review) string {
-	describe := func(targets []review) string {
-		s := subject{found: f, Targets: targets}
-		return withNote(cmp.Or(s.Status(), "not reviewed"), s.Note())
-	}
 	name := f.Topic.Title()
 	if worded := events[0].AsFinding(); worded.EndsSignal {
 		name = worded.Name()
@@ -66,9 +62,13 @@ func summariseReadings(f found, events []review) string {
 	if f.hasUnlisted {
 		name += ", listed events"
 	}
-	all, worst := describe(events), describe(events[:1])
-	if all == worst {
-		return name + ": " + all
+	all, worst := subject{found: f, Targets: events}, subject{found: f, Targets: events[:1]}
+	text, ofWorst := cmp.Or(all.Status(), "not reviewed"), cmp.Or(worst.Status(), "not reviewed")
+	switch {
+	case text == ofWorst:
+		return name + ": " + withNote(text, all.Note())
+	case worst.Note() == "": // otherwise it is the note of all, too
+		text = withNote(text, all.Note())
 	}
-	return name + ": " + all + "; the most urgent one: " + worst
+	return name + ": " + text + "; the most urgent one: " + withNote(ofWorst, worst.Note())
 }

@@ -1,7 +1,9 @@
 package dashboard
 
 import (
+	"net/url"
 	"slices"
+	"strconv"
 
 	"statnet/roles/querier/report"
 	"statnet/stat"
@@ -10,19 +12,30 @@ import (
 // readingForm is the form in which a doctor reads a subject.
 type readingForm struct {
 	subject
-	Day                    *day
-	Patient, Finding, Name string
-	Moment                 string // see [report.Holter.MomentOf]
-	Pane, MaxNote          int
+	Finding, Name string
+	Action        string // to which its buttons send the page's form
+	Moment        string // see [report.Holter.MomentOf]
+	MaxNote       int
 }
 
-func (p patient) form(d *day, s subject, pane int) readingForm {
-	f := readingForm{subject: s, Day: d, Patient: p.Patient, Finding: findingKey(s.Topic), Name: p.nameSubject(s), Pane: pane, MaxNote: maxNote}
+// form returns the form of a subject under a pane, or under none if pane is 0. action is that of the page's form.
+func (p patient) form(action url.URL, s subject, pane int) readingForm {
+	f := readingForm{subject: s, Finding: findingKey(s.Topic), Name: p.nameSubject(s), MaxNote: maxNote}
+	query := action.Query()
+	query.Set("finding", f.Finding)
+	query.Set("pane", strconv.Itoa(pane))
+	query.Set("revision", strconv.Itoa(s.Revision()))
 	if s.Key != "" {
+		query.Set("event", s.Key)
 		f.Moment = p.MomentOf(s.Targets[0].Event)
 	}
+	action.RawQuery = query.Encode()
+	f.Action = action.String()
 	return f
 }
+
+// NoteField returns the name of the field for the note.
+func (f readingForm) NoteField() string { return noteField(f.Finding, f.Key, f.Note()) }
 
 // button is one verdict that a doctor can give. Pressing it again withdraws the verdict.
 type button struct {
@@ -44,16 +57,16 @@ func (f readingForm) Buttons() (out []button) {
 
 // formsUnder returns the forms of a pane: one for each of its events, and one for the events together of
 // each kind that it shows first.
-func (p patient) formsUnder(d *day, pane report.Pane) (out []readingForm) {
+func (p patient) formsUnder(action url.URL, pane report.Pane) (out []readingForm) {
 	for _, f := range p.Found {
 		for _, v := range f.Events {
 			if slices.Contains(pane.Events, v.Event) {
-				out = append(out, p.form(d, f.alone(v), pane.Number))
+				out = append(out, p.form(action, f.alone(v), pane.Number))
 			}
 		}
 		if len(f.Events) > 1 && slices.Contains(pane.Kinds, f.Topic.String()) {
 			if s := f.together(); !s.Targets[0].hasOwnReading() {
-				out = append(out, p.form(d, s, pane.Number))
+				out = append(out, p.form(action, s, pane.Number))
 			}
 		}
 	}
@@ -74,7 +87,7 @@ type formList struct {
 }
 
 // formsBeside returns the forms of all events but those that panes show.
-func (p patient) formsBeside(d *day, shown []stat.Event, openFinding string) (out []formList) {
+func (p patient) formsBeside(action url.URL, shown []stat.Event, openFinding string) (out []formList) {
 	for _, f := range p.Found {
 		list, count := formList{Topic: f.Topic, Open: findingKey(f.Topic) == openFinding}, map[string]int{}
 		for _, v := range f.Events {
@@ -84,10 +97,10 @@ func (p patient) formsBeside(d *day, shown []stat.Event, openFinding string) (ou
 			n := countEvents([]review{v})
 			switch list.Count += n; {
 			case v.hasOwnReading():
-				list.Forms = append(list.Forms, p.form(d, f.alone(v), 0))
+				list.Forms = append(list.Forms, p.form(action, f.alone(v), 0))
 			case count[v.verdict()] < maxForms:
 				count[v.verdict()]++
-				list.Forms = append(list.Forms, p.form(d, f.alone(v), 0))
+				list.Forms = append(list.Forms, p.form(action, f.alone(v), 0))
 			default:
 				list.Omitted += n
 			}

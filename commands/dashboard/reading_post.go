@@ -1,67 +1,158 @@
 package dashboard
 
 import (
+	"cmp"
 	"fmt"
+	"hash/crc32"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"statnet/roles/querier/report"
 )
 
-// storeReading stores a doctor's reading of the event that a form names, or else of the finding's events
-// together. A form without a note leaves the earlier note unchanged.
+// All notes and buttons of a patient's page belong to one HTML form, so that any button stores
+// every note. The address to which a button sends that form names the button's subject.
+
+// noteField returns the name of a note's field. It has a checksum of the note that the page shows,
+// so that a field which the doctor has not touched never overwrites a note from another tab.
+func noteField(finding, key, shown string) string {
+	shown, _ = cleanNote(shown)
+	return fmt.Sprintf("note.%s.%s.%x", finding, key, crc32.ChecksumIEEE([]byte(shown)))
+}
+
+// edit is what a request changes in the reading of one subject. A nil field stays as it is.
+type edit struct {
+	finding, key  string
+	verdict, note *string
+}
+
+// editsOf returns the changed notes of a request and its verdict. The edits of a kind's events
+// together come first, so that they do not overwrite those of a single event.
+func editsOf(r *http.Request) (edits []edit) {
+	pressed := edit{finding: r.FormValue("finding"), key: r.FormValue("event")}
+	if r.PostForm.Has("verdict") {
+		pressed.verdict = new(r.PostFormValue("verdict"))
+	}
+	for _, field := range slices.Sorted(maps.Keys(r.PostForm)) {
+		note, _ := cleanNote(r.PostFormValue(field))
+		switch parts := strings.Split(field, "."); {
+		case field == "note":
+			pressed.note = &note
+		case len(parts) != 4, field == noteField(parts[1], parts[2], note):
+		case parts[1] == pressed.finding && parts[2] == pressed.key:
+			pressed.note = &note
+		default:
+			edits = append(edits, edit{finding: parts[1], key: parts[2], note: &note})
+		}
+	}
+	if pressed.verdict != nil || pressed.note != nil {
+		edits = append(edits, pressed)
+	}
+	slices.SortStableFunc(edits, func(a, b edit) int { return strings.Compare(a.key, b.key) })
+	return edits
+}
+
+// quoteNotes repeats the notes of a request that has failed, or returns "".
+func quoteNotes(r *http.Request) (text string) {
+	for _, e := range editsOf(r) {
+		if e.note != nil && *e.note != "" {
+			text += " This note was not stored: “" + *e.note + "”."
+		}
+	}
+	return text
+}
+
+// storeReading stores the notes that the doctor has changed and the verdict that she has pressed. It
+// then passes a request for an ECG on.
 func (s *server) storeReading(w http.ResponseWriter, r *http.Request) {
 	s.workspace.readings.mu.Lock()
 	defer s.workspace.readings.mu.Unlock()
-	rows, i, ok := s.findPatient(w, r)
-	if !ok {
+	edits := editsOf(r)
+	if len(edits) > 0 && !s.storeEdits(w, r, edits) {
 		return
 	}
-	d := rows[i].day
-	who, verdict := d.unpack(rows[i].Course), r.PostFormValue("verdict")
-	what, ok := who.findSubject(r.PostFormValue("finding"), r.PostFormValue("event"))
-	if !ok || verdict != "" && !slices.Contains(what.verdicts(), verdict) {
-		s.renderError(w, http.StatusUnprocessableEntity, "There is no such finding", "Go back and reload the page.")
+	if !slices.ContainsFunc([]string{"at", "around", "near"}, r.PostForm.Has) {
+		http.Redirect(w, r, addressOfForm(r), http.StatusSeeOther) //nolint:gosec // the path begins with /patients/, and the rest is escaped
 		return
 	}
-	note, ok := cleanNote(r.PostFormValue("note"))
-	if !ok {
-		s.renderError(w, http.StatusUnprocessableEntity, "The note is too long", fmt.Sprintf("Your reading was not stored. Go back, and shorten the note to %d characters.", maxNote))
-		return
-	}
-	if !r.PostForm.Has("note") {
-		note = what.Note()
-	}
-	err := d.readingsErr
-	switch {
-	case err != nil:
-	case what.has(verdict, note): // as after a double click
-	case r.PostForm.Has("revision") && r.PostFormValue("revision") != strconv.Itoa(what.Revision()):
-		s.renderError(w, http.StatusConflict, "The reading has changed since you opened the page", withNote("Your reading", note)+" was not stored. Go back and reload the page.")
-		return
-	default:
-		err = s.workspace.readings.add(what.newReading(who.Patient, s.workspace.node.Config.ID, verdict, note))
-	}
-	if err != nil {
-		s.renderError(w, http.StatusInternalServerError, "Your reading was not stored", err.Error())
-		return
-	}
-	http.Redirect(w, r, addressOfForm(r, who.Patient), http.StatusSeeOther) //nolint:gosec // the path begins with /patients/, and the rest is escaped
+	query := url.URL{Path: "/patients/" + r.PathValue("patient") + "/ecg", RawQuery: viewOf(r).Encode()}
+	http.Redirect(w, r, query.String(), http.StatusTemporaryRedirect) //nolint:gosec // as above
 }
 
-// addressOfForm returns the address of the part of a patient's page from which a reading was sent.
-func addressOfForm(r *http.Request, patient string) string {
-	query := url.Values{}
-	if of := r.FormValue("of"); of != "" {
-		query.Set("of", of)
+// storeEdits stores a request's edits, or responds with an error and returns false. A verdict from
+// an outdated page is refused, but the notes are stored all the same.
+func (s *server) storeEdits(w http.ResponseWriter, r *http.Request, edits []edit) (ok bool) {
+	rows, i, ok := s.findPatient(w, r)
+	if !ok {
+		return false
 	}
-	pane, _ := strconv.Atoi(r.PostFormValue("pane"))
+	refuse := func(code int, title, text string) bool {
+		s.renderError(w, code, title, text+quoteNotes(r))
+		return false
+	}
+	d := rows[i].day
+	who, isOutdated := d.unpack(rows[i].Course), false
+	for i, e := range edits {
+		what, ok := who.findSubject(e.finding, e.key)
+		_, fits := cleanNote(*cmp.Or(e.note, new("")))
+		switch {
+		case !ok, e.verdict != nil && *e.verdict != "" && !slices.Contains(what.verdicts(), *e.verdict):
+			return refuse(http.StatusUnprocessableEntity, "There is no such finding", "Go back and reload the page.")
+		case !fits:
+			return refuse(http.StatusUnprocessableEntity, "The note is too long", fmt.Sprintf("Go back, and shorten it to %d characters.", maxNote))
+		case d.readingsErr != nil:
+			return refuse(http.StatusInternalServerError, "Your reading was not stored", d.readingsErr.Error()+".")
+		case e.verdict == nil, what.has(*e.verdict, what.Note()): // as after a double click
+		case r.Form.Has("revision") && r.FormValue("revision") != strconv.Itoa(what.Revision()):
+			edits[i].verdict, isOutdated = nil, true
+		}
+	}
+	if err := s.workspace.readings.add(who.applyEdits(edits, s.workspace.node.Config.ID)...); err != nil {
+		return refuse(http.StatusInternalServerError, "Your reading was not stored", err.Error()+".")
+	}
+	if isOutdated {
+		s.renderError(w, http.StatusConflict, "The reading has changed since you opened the page", "Your verdict was not stored, but any note was. Go back and reload the page.")
+	}
+	return !isOutdated
+}
+
+// applyEdits returns the readings that edits of the patient's subjects make, newest first.
+func (p patient) applyEdits(edits []edit, reader string) (out []reading) {
+	for _, e := range edits {
+		what, _ := p.findSubject(e.finding, e.key)
+		parts := []subject{what}
+		if e.verdict == nil {
+			parts = what.splitByVerdict()
+		}
+		for _, part := range parts {
+			verdict, note := *cmp.Or(e.verdict, new(part.Verdict())), *cmp.Or(e.note, new(part.Note()))
+			if !part.has(verdict, note) {
+				read := part.newReading(p.Patient, reader, verdict, note)
+				out, p.History = slices.Insert(out, 0, read), slices.Concat([]*reading{&read}, p.History)
+			}
+		}
+		p.Found = nil
+		p.reviewEvents()
+	}
+	return out
+}
+
+// addressOfForm returns the address of the part of a patient's page from which its form was sent,
+// with the time that the page shows, and one that the doctor has typed but not queried.
+func addressOfForm(r *http.Request) string {
+	query := viewOf(r)
+	if typed := r.PostFormValue("time"); typed != r.PostFormValue("proposed") {
+		query.Set("time", typed)
+	}
+	pane, _ := strconv.Atoi(r.FormValue("pane"))
 	part := report.PaneID(holterID, max(pane, 1))
-	if key := r.PostFormValue("event"); key != "" && pane == 0 {
-		query.Set("open", r.PostFormValue("finding"))
-		part = r.PostFormValue("finding") + "-" + key
+	if key := r.FormValue("event"); key != "" && pane == 0 {
+		query.Set("open", r.FormValue("finding"))
+		part = r.FormValue("finding") + "-" + key
 	}
-	return (&url.URL{Path: "/patients/" + patient, RawQuery: query.Encode(), Fragment: part}).String()
+	return (&url.URL{Path: "/patients/" + r.PathValue("patient"), RawQuery: query.Encode(), Fragment: part}).String()
 }

@@ -70,6 +70,18 @@ func (s subject) Verdict() string {
 	return first
 }
 
+// splitByVerdict returns a subject for each verdict that some targets have.
+func (s subject) splitByVerdict() (parts []subject) {
+	for _, v := range s.Targets {
+		i := slices.IndexFunc(parts, func(p subject) bool { return p.Targets[0].verdict() == v.verdict() })
+		if i < 0 {
+			i, parts = len(parts), append(parts, subject{found: s.found, Key: s.Key})
+		}
+		parts[i].Targets = append(parts[i].Targets, v)
+	}
+	return parts
+}
+
 // Note returns the note that a new reading starts from: the last one of the most urgent target that has one.
 func (s subject) Note() string {
 	for _, v := range s.Targets {

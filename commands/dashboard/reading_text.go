@@ -34,6 +34,61 @@ func (r *reading) String() string {
 // When returns the time of the reading with its date, which a printout needs.
 func (r *reading) When() string { return cli.FormatClock(r.Read.Local(), "2 Jan 2006, 15:04") }
 
+// logLine is a reading in a list of readings.
+type logLine struct {
+	*reading
+	Outcome string
+}
+
+// listReadings returns all readings of events in the window and of others, newest first. Only those
+// in force may leave the computer, so printed has no reading that was withdrawn or replaced.
+func (p patient) listReadings() (recent, earlier, printed []logLine) {
+	inForce, withdraws := map[*reading]bool{}, map[*reading]bool{}
+	for _, f := range p.Found {
+		for _, v := range f.Events {
+			for i, r := range v.History {
+				inForce[r] = inForce[r] || r == v.Current || !v.isReplaced(i)
+				withdraws[r] = withdraws[r] || v.withdrawsVerdict(i)
+			}
+		}
+	}
+	for _, r := range p.History {
+		line := logLine{r, r.Outcome()}
+		if inForce[r] && !r.isWithdrawal() {
+			printed = append(printed, line)
+		}
+		if withdraws[r] {
+			line.Outcome = "withdrawn"
+		}
+		if r.touches(p.From, p.To) {
+			recent = append(recent, line)
+		} else {
+			earlier = append(earlier, line)
+		}
+	}
+	return recent, earlier, printed
+}
+
+// isReplaced reports whether a newer reading concerns what History[i] has seen of the event. Notes
+// on different hours of one episode do not replace each other.
+func (v review) isReplaced(i int) bool {
+	seen, events := v.Event, v.History[i].Events
+	if j := slices.IndexFunc(events, func(e stat.Event) bool { return isSameEvent(e, v.Event) }); j >= 0 {
+		seen = events[j]
+	}
+	return slices.ContainsFunc(v.History[:i], func(newer *reading) bool { concerns, _ := newer.match(seen); return concerns })
+}
+
+// withdrawsVerdict reports whether History[i] has taken back a verdict on the event.
+func (v review) withdrawsVerdict(i int) bool {
+	if v.History[i].Verdict != "" {
+		return false
+	}
+	before := reviewOf(v.Event, v.History[i+1:])
+	_, covers := v.History[i].match(v.Event)
+	return covers && before.verdict() != ""
+}
+
 // Subject describes the events as the reader saw them.
 func (r *reading) Subject() string {
 	if len(r.Events) == 1 && r.Single {

@@ -120,6 +120,6 @@ func TestNotes(t *testing.T) {
 		longest := strings.Repeat("ü", maxNote)
 		post(url.Values{"note": {longest + "x"}}, http.StatusUnprocessableEntity, note, "Nothing new")
 		post(url.Values{"note": {longest}, "verdict": {"confirmed"}}, http.StatusSeeOther, longest, "Nothing new")
-		post(url.Values{"note": {""}}, http.StatusSeeOther, "", "1 of 1")
+		post(url.Values{"note": {""}, "verdict": {""}}, http.StatusSeeOther, "", "1 of 1")
 	})
 }

@@ -180,7 +180,7 @@ func (w basedWriter) WriteHeader(code int) {
 // users' text, in which html/template has escaped every quotation mark.
 func (w basedWriter) RebaseLinks(page string) string {
 	var pairs []string
-	for _, attribute := range []string{` href="`, ` action="`, ` data-renew="`} {
+	for _, attribute := range []string{` href="`, ` action="`, ` formaction="`, ` data-renew="`} {
 		pairs = append(pairs, attribute+"/", attribute+w.base+"/")
 	}
 	return strings.NewReplacer(pairs...).Replace(page)

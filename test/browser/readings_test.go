@@ -12,6 +12,8 @@ import (
 
 	"statnet/stat"
 	"statnet/test/courses"
+	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 // shows checks the text of the first element that a selector finds.
@@ -55,4 +57,46 @@ func TestArtefactAndAF(t *testing.T) {
 	b.do("mark an event without a strip", chromedp.Click(".readings summary"), clickAndLoad(".readings .read:nth-of-type(2) button[value=artefact]"),
 		chromedp.WaitVisible(".read:target"+pressed))
 	b.shows(".history", "artefact.*Non-sustained VT")
+}
+
+// TestANoteOutlastsEveryWayOffThePage types a note, and presses anything but its own buttons.
+func TestANoteOutlastsEveryWayOffThePage(t *testing.T) {
+	entrance := demo(t)()
+	b := launch(t, strings.Split(entrance, "/")[2])
+	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))
+	const field = ".pane.open textarea"
+	write := func(note string) {
+		b.do("select the note", chromedp.Focus(field))
+		get(b, "clear it", chromedp.Evaluate[string](`document.activeElement.value = ""`))
+		b.do("type", chromedp.SendKeys(field, note))
+	}
+	for _, way := range []struct {
+		name  string
+		leave chromedp.Action[chromedp.Void]
+	}{
+		{"the menu", clickAndLoad(`.bar a[href$="/answers"]`)},
+		{"the next patient", clickAndLoad(`.does a:last-child`)},
+		{"a bookmark", chromedp.Navigate("http://" + b.host + "/names")},
+	} {
+		b.open("/patients/p-0002")
+		write(way.name)
+		b.do("leave by "+way.name, way.leave, chromedp.WaitReady(".bar nav"))
+		testkit.Eventually(t, "the note after "+way.name, func() bool { // a bookmark does not wait for it
+			b.open("/patients/p-0002")
+			return get(b, "read the note", chromedp.Evaluate[string](`document.querySelector("`+field+`").value`)) == way.name
+		})
+	}
+
+	get(b, "catch the printout", chromedp.Evaluate[bool](`window.print = () => { window.printed = document.querySelector(".verdicts").textContent }; true`))
+	write("for the hospital")
+	b.do("print", chromedp.Click("#print"))
+	must.Contains(t, get(b, "read the printout", chromedp.Poll[string](`window.printed`)), "for the hospital")
+	b.do("confirm afterwards", clickAndLoad(".pane.open button[value=confirmed]"))
+	b.shows(".history li", "confirmed.*for the hospital")
+	b.look("notes")
+	b.printed("notes", 4)
+
+	write("after the fall")
+	b.do("press Enter in the field for a time", chromedp.SendKeys(".near input", "\r"), chromedp.WaitVisible("p.moment"))
+	b.shows(".history li", "confirmed.*after the fall")
 }

@@ -3,6 +3,7 @@ package names
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -53,6 +54,29 @@ func parseBirthDates(text string) (dates []time.Time) {
 	return dates
 }
 
+// maxAge bounds the age that a date of birth can give, in years.
+const maxAge = 120
+
+// HasImpossibleBirth reports whether a date of birth is given, and is neither a day nor a year of the last 120 years.
+func (p Person) HasImpossibleBirth(now time.Time) bool {
+	dates := parseBirthDates(p.Born)
+	if year, err := time.Parse("2006", p.Born); err == nil {
+		dates = append(dates, year)
+	}
+	isPossible := func(born time.Time) bool { return born.Before(now) && born.AddDate(maxAge, 0, 0).After(now) }
+	return p.Born != "" && !slices.ContainsFunc(dates, isPossible)
+}
+
+// IsNamesakeOf reports whether two persons have the same name and date of birth, however that is written.
+func (p Person) IsNamesakeOf(other Person) bool {
+	if p.Name == "" || p.Born == "" || !strings.EqualFold(p.Name, other.Name) {
+		return false
+	}
+	dates := parseBirthDates(other.Born)
+	isShared := func(born time.Time) bool { return slices.ContainsFunc(dates, born.Equal) }
+	return p.Born == other.Born || slices.ContainsFunc(parseBirthDates(p.Born), isShared)
+}
+
 // Age returns the age if all ways to read the date of birth agree, and otherwise the date as written.
 func (p Person) Age(now time.Time) string {
 	if p.Born == "" {
@@ -64,7 +88,7 @@ func (p Person) Age(now time.Time) string {
 		if now.Month() < born.Month() || now.Month() == born.Month() && now.Day() < born.Day() {
 			years--
 		}
-		if years >= 0 && years < 120 {
+		if years >= 0 && years < maxAge {
 			ages[years] = true
 		}
 	}
