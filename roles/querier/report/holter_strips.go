@@ -170,6 +170,9 @@ func (h Holter) paneOfStrip(s *stat.ECG) pane {
 		e := h.Finding.Events[i]
 		p.name, p.title = shortName(e)+" "+h.clock(s.From), p.title+", during: "+e.AsFinding().Describe(h.clock)
 	}
+	if h.Slowest != nil && h.Fastest != nil && h.Slowest.From.Equal(h.Fastest.From) {
+		return p // the only five minutes with a reliable rate are no extreme
+	}
 	for _, x := range []struct {
 		name string
 		*stat.Extreme

@@ -97,3 +97,13 @@ func TestUnsureHeartbeats(t *testing.T) {
 		}
 	}
 }
+
+func TestTheOnlyFiveMinutesWithARateAreNoExtreme(t *testing.T) {
+	to := time.Unix(1_800_000_000, 0)
+	c := courses.Case("healthy", "p-0001", to)
+	c.ECG = []stat.ECG{courses.ECG(c.Slowest.From, synth.Sinus, 70, 0)}
+	title := func() string { return report.HolterOf(c, to.Add(-24*time.Hour), to).Page("p").Panes[0].Title }
+	must.HasPrefix(t, title(), "Slowest five minutes")
+	c.Fastest = c.Slowest
+	must.HasPrefix(t, title(), "ECG at")
+}
