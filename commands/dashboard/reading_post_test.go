@@ -260,3 +260,18 @@ func TestTheTimeThatWasAskedForStaysOnThePage(t *testing.T) {
 		must.Contains(t, page.onPaper(), "Huber", "The strip nearest to 07:22:00")
 	})
 }
+
+func TestNotesOnHoursOfAnEpisodeArePrintedUntilAllOfItIsRead(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := treating(t, "p-0001")
+		keepEpisodes(t, s, episode{event.Bradycardia, -6 * time.Hour, 4 * time.Hour, 35})
+		for ago, note := range map[time.Duration]string{5 * time.Hour: "dizzy", 3 * time.Hour: "fell"} {
+			from := eightOClock.Add(-ago)
+			hour := []stat.Event{{Kind: event.Bradycardia, From: from, To: from.Add(time.Hour), BeganEarlier: true, HeartRate: 35}}
+			must.OK(t, s.workspace.readings.add(reading{Patient: "p-0001", Finding: "slow", Note: note, Events: hour, Times: epochsOf(hour...), Single: true}))
+		}
+		page := b.openPage(first)
+		must.Contains(t, page.onPaper(), "dizzy", "fell")
+		wantNone(t, page.write("Bradycardia", "").click("Bradycardia", confirmed).onPaper(), "dizzy", "“fell")
+	})
+}

@@ -44,11 +44,13 @@ type logLine struct {
 // in force may leave the computer, so printed has no reading that was withdrawn or replaced.
 func (p patient) listReadings() (recent, earlier, printed []logLine) {
 	inForce, withdraws := map[*reading]bool{}, map[*reading]bool{}
+	near := slices.DeleteFunc(slices.Clone(p.History), func(r *reading) bool { return !r.touches(p.From, p.To) })
 	for _, f := range p.Found {
 		for _, v := range f.Events {
-			for i, r := range v.History {
-				inForce[r] = inForce[r] || r == v.Current || !v.isReplaced(i)
-				withdraws[r] = withdraws[r] || v.withdrawsVerdict(i)
+			all := slices.DeleteFunc(slices.Clone(near), func(r *reading) bool { return !r.concerns(v.Event) })
+			for i, r := range all {
+				inForce[r] = inForce[r] || r == v.Current || !r.isReplaced(v.Event, all[:i])
+				withdraws[r] = withdraws[r] || r.withdrawsVerdict(v.Event, all[i+1:])
 			}
 		}
 	}
@@ -69,24 +71,27 @@ func (p patient) listReadings() (recent, earlier, printed []logLine) {
 	return recent, earlier, printed
 }
 
-// isReplaced reports whether a newer reading concerns what History[i] has seen of the event. Notes
-// on different hours of one episode do not replace each other.
-func (v review) isReplaced(i int) bool {
-	seen, events := v.Event, v.History[i].Events
-	if j := slices.IndexFunc(events, func(e stat.Event) bool { return isSameEvent(e, v.Event) }); j >= 0 {
-		seen = events[j]
-	}
-	return slices.ContainsFunc(v.History[:i], func(newer *reading) bool { concerns, _ := newer.match(seen); return concerns })
+func (r *reading) concerns(e stat.Event) bool {
+	concerns, _ := r.match(e)
+	return concerns
 }
 
-// withdrawsVerdict reports whether History[i] has taken back a verdict on the event.
-func (v review) withdrawsVerdict(i int) bool {
-	if v.History[i].Verdict != "" {
+// isReplaced reports whether a newer reading concerns what this one has seen of an event. Notes on
+// different hours of one episode do not replace each other.
+func (r *reading) isReplaced(e stat.Event, newer []*reading) bool {
+	if i := slices.IndexFunc(r.Events, func(seen stat.Event) bool { return isSameEvent(seen, e) }); i >= 0 {
+		e = r.Events[i]
+	}
+	return slices.ContainsFunc(newer, func(n *reading) bool { return n.concerns(e) })
+}
+
+// withdrawsVerdict reports whether the reading has taken back the verdict that older ones gave an event.
+func (r *reading) withdrawsVerdict(e stat.Event, older []*reading) bool {
+	if r.Verdict != "" {
 		return false
 	}
-	before := reviewOf(v.Event, v.History[i+1:])
-	_, covers := v.History[i].match(v.Event)
-	return covers && before.verdict() != ""
+	_, covers := r.match(e)
+	return covers && reviewOf(e, older).verdict() != ""
 }
 
 // Subject describes the events as the reader saw them.

@@ -98,5 +98,6 @@ func TestANoteOutlastsEveryWayOffThePage(t *testing.T) {
 
 	write("after the fall")
 	b.do("press Enter in the field for a time", chromedp.SendKeys(".near input", "\r"), chromedp.WaitVisible("p.moment"))
-	b.shows(".history li", "confirmed.*after the fall")
+	newest := get(b, "read the newest reading", chromedp.Evaluate[string](`[...document.querySelectorAll(".history li:first-child")].map(li => li.textContent).join()`))
+	must.Contains(t, newest, "confirmed", "after the fall")
 }
