@@ -3,6 +3,7 @@
 package browser
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -128,7 +129,7 @@ func (b *tab) another() *tab {
 			b.Errorf("a page asks for %s", e.Request.URL)
 		}
 		if e, ok := event.(*runtime.EventExceptionThrown); ok {
-			b.Errorf("a script fails: %v", e.ExceptionDetails)
+			b.Errorf("a script fails: %s", cmp.Or(e.ExceptionDetails.Exception, &runtime.RemoteObject{}).Description)
 		}
 	})
 	if err == nil {

@@ -28,7 +28,7 @@ func (b *tab) passRefreshes(name string) {
 		var got string
 		awaitSlowly(b.T, "a refresh of "+name, func() bool {
 			text, err := chromedp.Run(b.ctx, chromedp.Evaluate[string](`(async () => {
-				await timers.shift()?.();
+				try { await timers.shift()?.() } catch (error) { reportError(error) }
 				return timers.length ? document.title + document.body.innerText : "" })()`, chromedp.EvalAwaitPromise))
 			got = text
 			return b.Failed() || err == nil && got != "" // a page that is being left returns an error
