@@ -34,6 +34,66 @@ func (r *reading) String() string {
 // When returns the time of the reading with its date, which a printout needs.
 func (r *reading) When() string { return cli.FormatClock(r.Read.Local(), "2 Jan 2006, 15:04") }
 
+// logLine is a reading in a list of readings.
+type logLine struct {
+	*reading
+	Outcome string
+}
+
+// listReadings returns all readings of events in the window and of others, newest first. Only those
+// in force may leave the computer, so printed has no reading that was withdrawn or replaced.
+func (p patient) listReadings() (recent, earlier, printed []logLine) {
+	inForce, withdraws := map[*reading]bool{}, map[*reading]bool{}
+	near := slices.DeleteFunc(slices.Clone(p.History), func(r *reading) bool { return !r.touches(p.From, p.To) })
+	for _, f := range p.Found {
+		for _, v := range f.Events {
+			all := slices.DeleteFunc(slices.Clone(near), func(r *reading) bool { return !r.concerns(v.Event) })
+			for i, r := range all {
+				inForce[r] = inForce[r] || r == v.Current || !r.isReplaced(v.Event, all[:i])
+				withdraws[r] = withdraws[r] || r.withdrawsVerdict(v.Event, all[i+1:])
+			}
+		}
+	}
+	for _, r := range p.History {
+		line := logLine{r, r.Outcome()}
+		if inForce[r] && !r.isWithdrawal() {
+			printed = append(printed, line)
+		}
+		if withdraws[r] {
+			line.Outcome = "withdrawn"
+		}
+		if r.touches(p.From, p.To) {
+			recent = append(recent, line)
+		} else {
+			earlier = append(earlier, line)
+		}
+	}
+	return recent, earlier, printed
+}
+
+func (r *reading) concerns(e stat.Event) bool {
+	concerns, _ := r.match(e)
+	return concerns
+}
+
+// isReplaced reports whether a newer reading concerns what this one has seen of an event. Notes on
+// different hours of one episode do not replace each other.
+func (r *reading) isReplaced(e stat.Event, newer []*reading) bool {
+	if i := slices.IndexFunc(r.Events, func(seen stat.Event) bool { return isSameEvent(seen, e) }); i >= 0 {
+		e = r.Events[i]
+	}
+	return slices.ContainsFunc(newer, func(n *reading) bool { return n.concerns(e) })
+}
+
+// withdrawsVerdict reports whether the reading has taken back the verdict that older ones gave an event.
+func (r *reading) withdrawsVerdict(e stat.Event, older []*reading) bool {
+	if r.Verdict != "" {
+		return false
+	}
+	_, covers := r.match(e)
+	return covers && reviewOf(e, older).verdict() != ""
+}
+
 // Subject describes the events as the reader saw them.
 func (r *reading) Subject() string {
 	if len(r.Events) == 1 && r.Single {
