@@ -72,7 +72,7 @@ func (d day) caveatsOf(r row, ward []string) caveats {
 		c.Faults = append(c.Faults, report.Message{Text: r.Outdated})
 	}
 	if len(c.Synthetic) > 0 && !d.isAllSynthetic() {
-		c.Synthetic[0].Title = report.MayBeSynthetic
+		c.Synthetic[0] = report.Message{Title: report.MayBeSynthetic}
 	}
 	return c
 }

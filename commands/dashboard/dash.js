@@ -16,6 +16,8 @@ if (print) {
   print.hidden = false;
   print.addEventListener("click", () => window.print());
 }
+// Back may restore a page from the browser's memory, although its change has been signed since it was sent.
+document.querySelector(".admission")?.addEventListener("submit", () => addEventListener("pageshow", () => location.reload()));
 for (const field of document.querySelectorAll(".fields input")) field.addEventListener("input", () => { document.getElementById("other").checked = true; });
 function markStrip() {
   const shown = document.querySelector(".pane:target") ?? document.querySelector(".pane.open");

@@ -110,10 +110,10 @@ func TestAReadingOfAPartLeavesThatOfTheWhole(t *testing.T) {
 		episode           episode
 		whole, part, want string
 	}{
-		{af, confirmed, confirmed, stays},
-		{af, confirmed, cannotTell, stays},
-		{af, confirmed, "", stays},
-		{af, notSo, notSo, stays},
+		{af, confirmed, confirmed, stays + ".*Confirmed, .*on the whole"},
+		{af, confirmed, cannotTell, stays + ".*Confirmed, .*on the whole"},
+		{af, confirmed, "", stays + ".*Confirmed, .*on the whole"},
+		{af, notSo, notSo, stays + ".*Not so, .*on the whole"},
 		{af, notSo, confirmed, returns},
 		{asystole, artefact, artefact, stays + ".*Marked as artefact"},
 		{asystole, artefact, confirmed, returns},

@@ -131,13 +131,6 @@ func (l rowLoader) load(e *entry, patient string) (r row, err error) {
 	return rows[i], nil
 }
 
-// growRoom is [results.makeRoom] while the page Today is still loading, and may need more.
-func (c *results) growRoom(forToday int) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.forToday = max(c.forToday, forToday)
-}
-
 // add adds a row to a list with the given window.
 func (o *overview) add(r row, window span) {
 	switch {

@@ -57,6 +57,9 @@ func TestAPatientIsCalledSyntheticOnlyIfAllAre(t *testing.T) {
 				page := b.page("/patients/p-0002" + file)
 				must.ContainsIf(t, page, mark, isKnown)
 				must.ContainsIf(t, page, report.MayBeSynthetic, !isKnown)
+				if !isKnown {
+					must.Lacks(t, page, "heartbeats are simulated")
+				}
 			}
 		})
 	}

@@ -157,7 +157,11 @@ func (p patient) countOthers(f found) string {
 
 // otherAbsences describes the absences of a patient without data, unless they only repeat why she has none.
 func (p patient) otherAbsences() string {
-	if len(p.Absences) == 1 && p.Absences[0].Reason == p.Missing {
+	if len(p.Absences) != 1 {
+		return p.Finding.Absences
+	}
+	a := p.Absences[0]
+	if fillsWindow := !a.From.After(p.From) && !a.To.Before(p.To); fillsWindow || a.Reason == p.Missing {
 		return ""
 	}
 	return p.Finding.Absences

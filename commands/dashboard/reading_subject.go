@@ -85,8 +85,8 @@ func (s subject) splitByVerdict() (parts []subject) {
 // Note returns the note that a new reading starts from: the last one of the most urgent target that has one.
 func (s subject) Note() string {
 	for _, v := range s.Targets {
-		if len(v.History) > 0 && v.History[0].Note != "" {
-			return v.History[0].Note
+		if r := v.last(); r != nil && r.Note != "" {
+			return r.Note
 		}
 	}
 	return ""

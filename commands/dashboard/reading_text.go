@@ -145,8 +145,8 @@ func (s subject) Status() string {
 			return "continued or changed since your reading (" + v.History[0].String() + ")"
 		case v.Held:
 			return v.Current.String() + ", but it stays up because further events were counted and not listed"
-		case len(v.History) > 0 && !v.History[0].isWithdrawal():
-			r = v.History[0]
+		case v.last() != nil && !v.last().isWithdrawal():
+			r = v.last()
 		}
 		if !slices.Contains(inForce, r) {
 			inForce = append(inForce, r)

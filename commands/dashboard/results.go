@@ -88,6 +88,13 @@ func (c *results) makeRoom(forToday int) {
 	c.forToday = forToday
 }
 
+// growRoom is [results.makeRoom] while the page Today is still loading, and may need more.
+func (c *results) growRoom(forToday int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.forToday = max(c.forToday, forToday)
+}
+
 // room returns how many results may be open. The caller holds mu.
 func (c *results) room() int { return max(c.forToday, 1) + spareResults }
 

@@ -52,6 +52,14 @@ func (v review) verdict() string {
 	return v.Current.Verdict
 }
 
+// last returns the reading in force, or else the newest one, or nil.
+func (v review) last() *reading {
+	if v.Current == nil && len(v.History) > 0 {
+		return v.History[0]
+	}
+	return v.Current
+}
+
 // isDismissed reports whether the event counts as artefact rather than as a finding.
 func (v review) isDismissed() bool { return v.verdict() == artefact && !v.Held }
 

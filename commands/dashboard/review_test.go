@@ -55,20 +55,25 @@ func keepEpisodes(t *testing.T, s *server, episodes ...episode) string {
 }
 
 var (
-	readingForms = regexp.MustCompile(`(?s)<form class="read.*?</form>`)
-	formFields   = regexp.MustCompile(`name="(\w+)" (?:value="|rows.*?>)([^"<]*)`)
+	readingForms = regexp.MustCompile(`(?s)<div class="read[" ].*?Save note`)
+	formFields   = regexp.MustCompile(`(?s)formaction="[^?]*\?([^"]*).*<textarea.*?>([^<]*)`)
+	pressed      = regexp.MustCompile(`aria-pressed="true">([^<]*)|$`)
+	seenField    = regexp.MustCompile(`name="seen" value="(\w+)`)
 	tags         = regexp.MustCompile(`<[^>]*>`)
 )
 
-// form returns what "Save note" sends from the form of p-0001 whose label begins with name.
+// form returns the fields, the note and the verdict of the form of p-0001 whose label begins with name.
 func (b *browser) form(name string) url.Values {
 	b.Helper()
-	for _, form := range readingForms.FindAllString(b.page(first), -1) {
+	page := b.page(first)
+	for _, form := range readingForms.FindAllString(page, -1) {
 		if strings.Contains(form, "<b>"+name) {
-			fields := url.Values{}
-			for _, m := range formFields.FindAllStringSubmatch(form, -1) {
-				fields.Set(m[1], html.UnescapeString(m[2]))
-			}
+			m := formFields.FindStringSubmatch(form)
+			fields, err := url.ParseQuery(html.UnescapeString(m[1]))
+			must.OK(b.T, err)
+			fields.Set("note", html.UnescapeString(m[2]))
+			fields.Set("verdict", pressed.FindStringSubmatch(form)[1])
+			fields.Set("seen", seenField.FindStringSubmatch(page)[1])
 			return fields
 		}
 	}

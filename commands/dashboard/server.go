@@ -87,8 +87,8 @@ func (s *server) Run(ctx context.Context, lis net.Listener) error {
 	return eg.Wait()
 }
 
-// maxForm is the largest form that is read, in bytes.
-const maxForm = 64 << 10
+// maxForm is the largest form that is read, in bytes. That of a patient's page has all its notes.
+const maxForm = 4 << 20
 
 func (s *server) handler() http.Handler {
 	inside := http.NewServeMux()

@@ -31,17 +31,6 @@ func (d *workspace) stripSources(source entry, patient string, entries []entry) 
 	return out[:min(len(out), maxStripSources)]
 }
 
-// countStripSources returns how many results the strips of all rows may need.
-func (d *workspace) countStripSources(from sources, entries []entry) int {
-	needed := map[*entry]bool{}
-	for patient, source := range from.byPatient {
-		for _, e := range d.stripSources(*source, patient, entries) {
-			needed[e] = true
-		}
-	}
-	return len(needed)
-}
-
 // keepStrips gives a row without ECG the strips that other results have of its events.
 func (l rowLoader) keepStrips(r *row) {
 	if len(r.Finding.Events) == 0 {
