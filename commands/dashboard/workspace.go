@@ -226,22 +226,19 @@ func (d *workspace) stop(number int) {
 		switch {
 		case t.Number != number:
 		case t.State == waiting:
-			t.State, t.Why = failed, t.whyStopped(false)
+			t.State, t.Why = failed, t.whyStopped(record.Hash{})
 		case t.State == running:
 			t.stop()
 		}
 	}
 }
 
-// whyStopped says what has become of a task that the user has stopped. A query that was sent cannot be recalled.
-func (t task) whyStopped(wasSent bool) *explain.Text {
-	switch {
-	case t.Progress.Part.Of > 0:
+// whyStopped says what has become of a task that the user has stopped. query is the last that it sent, if any.
+func (t task) whyStopped(query record.Hash) *explain.Text {
+	if t.Progress.Part.Of > 0 { // one part cannot be fetched
 		return &explain.Text{What: "You stopped the query at " + t.Progress.Part.String(), Cause: "It has no result, and nothing more is sent"}
-	case wasSent:
-		return &explain.Text{What: "You stopped waiting for the query", Cause: "It had been sent, and continues in the cluster", Next: "fetch the result on the Results page if you want it"}
 	}
-	return &explain.Text{What: "You stopped the query before it was sent"}
+	return explain.Page(failure.New(failure.Interrupted{Query: query}))
 }
 
 func (d *workspace) runTask(ctx context.Context, t *task) {
@@ -266,7 +263,7 @@ func (d *workspace) runTask(ctx context.Context, t *task) {
 		case err == nil:
 			t.State, t.ID = answered, fmt.Sprintf("%x", a.Query.ID)
 		case ok:
-			t.State, t.Why = failed, t.whyStopped(interrupted.Query != record.Hash{})
+			t.State, t.Why = failed, t.whyStopped(interrupted.Query)
 		default:
 			t.State, t.Why = failed, explain.Page(err)
 		}

@@ -197,11 +197,11 @@ func interrupted(k failure.Interrupted) wording {
 	if k.Query == (record.Hash{}) {
 		return wording{
 			terminal: Text{What: "interrupted before the query was sent", Cause: signal, Next: "run the command again"},
-			page:     Text{What: "The dashboard stopped before the query was sent", Next: "repeat the query"},
+			page:     Text{What: "You stopped the query before it was sent"},
 		}
 	}
 	return wording{
 		terminal: Text{What: "interrupted; query " + shortID(k.Query) + " continues", Cause: signal + "; the result can be fetched once the query has ended", Next: reportCommand(k.Query)},
-		page:     Text{What: "The dashboard stopped, and the query continues", Next: fetchOnResults},
+		page:     Text{What: "You stopped waiting, but the query had been sent and continues", Next: fetchOnResults},
 	}
 }
