@@ -324,4 +324,3 @@ func (f *form) refusalCSS() string {
 :is(%[1]s) .refused,:is(%[2]s) p.refused{display:block}
 :is(%[2]s) button{display:none}`, strings.Join(labels, ","), strings.Join(forms, ","))
 }
-
