@@ -235,7 +235,7 @@ func (d *workspace) stop(number int) {
 
 // whyStopped says what has become of a task that the user has stopped. query is the last that it sent, if any.
 func (t task) whyStopped(query record.Hash) *explain.Text {
-	if t.Progress.Part.Of > 0 { // one part cannot be fetched
+	if t.Progress.Part.Of > 0 { // no part was answered, or they would make a result
 		return &explain.Text{What: "You stopped the query at " + t.Progress.Part.String(), Cause: "It has no result, and nothing more is sent"}
 	}
 	return explain.Page(failure.New(failure.Interrupted{Query: query}))

@@ -59,13 +59,14 @@ func (q *Querier) allowedQuery() failure.Allowed {
 	return failure.Allowed{Querier: q.ID}
 }
 
-// storedResultOf returns the id of the newest stored result that rec would repeat, or zero.
+// storedResultOf returns the id of the newest stored result that rec would repeat, or zero. A part has no
+// result of its own to open.
 func (q *Querier) storedResultOf(rec *record.Query) record.Hash {
 	stored, _ := q.History() // without it, the refusal only lacks a link
 	signal := StoredQuery{Record: rec}.Spec().Signal
 	for _, k := range stored {
 		isAlike := k.Record.Statistic == rec.Statistic && k.Spec().Signal == signal
-		if k.Read && isAlike && k.Record.CohortHash == rec.CohortHash && k.Record.Window() == rec.Window() {
+		if k.Read && !k.IsPart && isAlike && k.Record.CohortHash == rec.CohortHash && k.Record.Window() == rec.Window() {
 			return k.ID
 		}
 	}

@@ -58,7 +58,7 @@ func (q *Querier) overlapOf(ctx context.Context, rec *record.Query, earlier, ans
 // insteadOf returns the ways to a result that an earlier one leaves the querier of rec.
 func (q *Querier) insteadOf(rec *record.Query, earlier *fsm.Query) failure.Instead {
 	i := failure.Instead{Cohort: rec.Cohort}
-	if _, err := q.LoadQuery(earlier.ID); err == nil && earlier.Outcome.Opened() {
+	if k, err := q.LoadQuery(earlier.ID); err == nil && !k.IsPart && earlier.Outcome.Opened() {
 		i.Stored = earlier.ID
 	} else if q.mayRepeat(rec, earlier) {
 		i.Repeat = earlier.Record

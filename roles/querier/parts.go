@@ -55,7 +55,8 @@ func (a Request) about(part stat.Window) Request {
 	return a
 }
 
-// runParts runs the queries of the parts in order, and counts them in its progress.
+// runParts runs the queries of the parts in order, and counts them in its progress. The parts that were
+// answered before an interruption have been paid for, so they make a partial result.
 func (q *Querier) runParts(ctx context.Context, ask Request, parts []stat.Window) (*Result, error) {
 	q.part = Part{Name: PartName(ask.Spec.Statistic), Of: len(parts)}
 	defer func() { q.part = Part{} }()
@@ -65,23 +66,24 @@ func (q *Querier) runParts(ctx context.Context, ask Request, parts []stat.Window
 		}
 		q.part.Number++
 		q.notifyProgress(Progress{})
-		return q.runWindow(ctx, part)
+		a, err := q.runWindow(ctx, part)
+		if err != nil && ctx.Err() != nil {
+			err = q.interruptError(err)
+		}
+		return a, err
 	}, q.coverageOfPart)
 }
 
 // spoilsOnlyPart reports whether the other parts may have a result after this error of one: it was
-// unavailable, or had too few patients or no heartbeats. A failed verification or a missing right ends all.
+// unavailable or interrupted, or had too few patients or no heartbeats. A failed verification or a missing right ends all.
 func spoilsOnlyPart(err error) bool {
-	return hasTooFew(err) || errors.Is(err, failure.ErrNoResult) || failure.ClassOf(err) == failure.Unavailable
+	isCutOff := errors.Is(err, context.Canceled) || failure.ClassOf(err) == failure.Unavailable
+	return isCutOff || hasTooFew(err) || errors.Is(err, failure.ErrNoResult)
 }
 
 // hasTooFew reports whether a query has no result only because too few patients were recorded in its window.
 func hasTooFew(err error) bool {
-	e, ok := errors.AsType[*failure.Error](err)
-	if !ok {
-		return false
-	}
-	switch k := e.Kind.(type) {
+	switch k := kindOf(err).(type) {
 	case failure.TooFewStays, failure.TooFewRecorded, failure.TooFewOthers:
 		return true
 	case failure.PolicyRefusal:
@@ -109,10 +111,32 @@ func (q *Querier) coverageOfPart(answered *record.Query, part stat.Window, cause
 		missing = lacks.missing
 	}
 	var reason fsm.Reason = report.QueryFailed
-	if hasTooFew(cause) {
+	_, isOverlap := kindOf(cause).(failure.Overlap)
+	switch ended, _ := kindOf(cause).(failure.NoResult); {
+	case isOverlap, hasTooFew(cause):
 		reason = fsm.Suppressed
+	case len(ended.Excluded) > 0: // its answers are known
+		missing = ended.Query.Missing(nil)
 	}
 	return q.newCoverage(nil, withRest(missing, draft.Segments(), reason))
+}
+
+// kindOf returns the kind of a failure, or nil for any other error.
+func kindOf(err error) failure.Kind {
+	if e, ok := errors.AsType[*failure.Error](err); ok {
+		return e.Kind
+	}
+	return nil
+}
+
+// gravestError returns the error of a request none of whose parts has a result. A part without heartbeats, or
+// with too few patients, must not hide why another has failed.
+func gravestError(errs []error) error {
+	hasData := func(err error) bool { return !errors.Is(err, failure.ErrNoData) }
+	if i := slices.IndexFunc(errs, func(err error) bool { return hasData(err) && !hasTooFew(err) }); i >= 0 {
+		return errs[i]
+	}
+	return errs[max(slices.IndexFunc(errs, hasData), 0)]
 }
 
 // joinParts calls one for each part and joins the results. The whole is partial if a part is missing
@@ -131,7 +155,7 @@ func joinParts(ask Request, parts []stat.Window, one func(Request) (*Result, err
 	}
 	answered := slices.DeleteFunc(slices.Clone(results), func(a *Result) bool { return a == nil })
 	if len(answered) == 0 {
-		return nil, errs[len(errs)-1]
+		return nil, gravestError(errs)
 	}
 	out := joinResults(answered)
 	out.Window, out.Ask, out.Parts, out.coverage = Window{parts[0].From, parts[len(parts)-1].To}, ask, len(parts), coverage{}
@@ -139,6 +163,9 @@ func joinParts(ask Request, parts []stat.Window, one func(Request) (*Result, err
 		if a != nil {
 			out.coverage.join(a.coverage)
 			continue
+		}
+		if ended, _ := kindOf(errs[i]).(failure.NoResult); len(ended.Excluded) > 0 {
+			out.Report.Warnings = appendNew(out.Report.Warnings, budgetWarnings(ended.Query))
 		}
 		lacks := unanswered(out.Query.Record, parts[i], errs[i])
 		out.coverage.join(lacks)
@@ -162,8 +189,8 @@ func joinResults(answered []*Result) *Result {
 		out.Incomplete, out.Proven, out.individual = out.Incomplete || a.Incomplete, out.Proven && a.Proven, out.individual || a.Query.Individual
 		out.Insecure = out.Insecure || a.Insecure
 		out.keyWarnings = appendNew(out.keyWarnings, a.keyWarnings)
-		if len(a.omitted) > 0 {
-			out.Report.Warnings = appendNew(out.Report.Warnings, a.omitted)
+		if warnings := slices.Concat(a.omitted, budgetWarnings(a.Query)); len(warnings) > 0 {
+			out.Report.Warnings = appendNew(out.Report.Warnings, warnings)
 		}
 		if a.Ask.wantsProofs() && a.Report != out.Report {
 			out.Report.JoinEpochs(a.Report.Epochs)

@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -44,7 +45,11 @@ func TestSeriesSaysWhatIsMissing(t *testing.T) {
 		{"one hour has no heartbeats", []any{nobody, full}, false, nil},
 		{"no hour has any", []any{nobody, nobody}, false, nobody},
 		{"one hour finds no quorum", []any{silent, full}, true, nil},
-		{"no hour is answered", []any{silent, notOpened}, false, notOpened},
+		{"no hour is answered", []any{notOpened, silent}, false, silent},
+		{"an empty hour hides no failure", []any{silent, nobody}, false, silent},
+		{"nor an hour with too few", []any{nobody, notOpened}, false, notOpened},
+		{"it is stopped after an answer", []any{full, context.Canceled}, true, nil},
+		{"it is stopped before", []any{nobody, context.Canceled}, false, context.Canceled},
 		{"a failed check ends it", []any{full, forged}, false, forged},
 		{"and so does a query that is not allowed", []any{notAllowed, full}, false, notAllowed},
 	} {
@@ -157,4 +162,19 @@ func TestTheDaysOfAProfile(t *testing.T) {
 	must.Equal(t, a.Result.Also[0].Value, "73.619632") // 60,000 / 815 ms
 	must.Equal(t, a.Result.RejectedBeats, stat.Cell{Closed: true})
 	must.Equal(t, a.Result.Notes[:2], []string{"1 of 4 days were not answered", "46 of 74 cells of 1 h have too few patients and were suppressed"})
+}
+
+func TestAMissingPartNamesItsCause(t *testing.T) {
+	w, q := newFakeCluster(t)
+	l := w.L
+	query, _ := queriertest.RunQuery(l, "gateway/gw-1")
+	w.CatchUp(t, q.Ledger)
+	reasons := func(cause failure.Kind) (out []string) {
+		for _, m := range q.coverageOfPart(query.Record, stat.Window(windowOfQuery(query)), failure.Wrap(cause, failure.ErrNoResult)).parts(false) {
+			out = append(out, m.Gateway+" "+m.Reason)
+		}
+		return unique(out)
+	}
+	must.Equal(t, reasons(failure.NoResult{Query: query, Excluded: query.Excluded()}), []string{"gw-1 query_failed", "gw-2 gateway_silent", "gw-3 gateway_silent"})
+	must.Equal(t, reasons(failure.Overlap{}), []string{"gw-1 suppressed", "gw-2 suppressed", "gw-3 suppressed"})
 }

@@ -48,7 +48,7 @@ func (p MissingPart) wordedAs() string {
 	return cmp.Or(p.Rejection, p.Reason)
 }
 
-// QueryFailed is the reason of an hour of a series whose query had no result.
+// QueryFailed is the reason of a part of a joined result whose query had no result.
 const QueryFailed = "query_failed"
 
 // maxMissing bounds [Shortfall.Missing], which a receipt and the stored result repeat.
@@ -72,7 +72,7 @@ var missingReasons = []missingReason{
 	{unprovable, "%s can no longer commit to that time, so no result will have it"},
 	{"not_committed", "%s had not imported or committed the recording"},
 	{"suppressed", "disclosure control suppressed it"},
-	{QueryFailed, "the query about that time had no result"},
+	{QueryFailed, "the query about that time was stopped or had no result"},
 }
 
 func rankOf(reason string) int {
