@@ -13,8 +13,7 @@ import (
 // the mark for synthetic data stand above the patients, and all else under "Source and verification".
 type caveats struct {
 	report.Caveats
-	Trouble  []string      // what is wrong with the files on this computer
-	Others   []otherResult // only on the page of one patient
+	Trouble  []string // what is wrong with the files on this computer
 	Handling string
 	Weakest  report.Page // of the least verified result, whose badge and provenance stand for all
 }
@@ -55,7 +54,7 @@ func (o overview) Caveats() caveats {
 // record, so it has none about other patients of the result or the ward. Her finding says what time of her own is missing.
 func (d day) caveatsOf(r row, ward []string) caveats {
 	page := d.Page()
-	c := caveats{Caveats: page.Caveats(), Trouble: d.Trouble, Others: r.Others, Handling: page.Handling, Weakest: page}
+	c := caveats{Caveats: page.Caveats(), Trouble: d.Trouble, Handling: page.Handling, Weakest: page}
 	patients := slices.Concat(ward, d.included())
 	namesOther := func(text string) bool {
 		isOther := func(word string) bool { return word != r.Patient && slices.Contains(patients, word) }
@@ -65,6 +64,9 @@ func (d day) caveatsOf(r row, ward []string) caveats {
 		_, others := d.namedBy(m, []string{r.Patient})
 		return others || namesOther(m.Title+" "+m.Text)
 	})
+	if r.Outdated != "" {
+		c.Weakest.Badge.Text = "" // it counts the gateways of an earlier query
+	}
 	switch {
 	case namesOther(r.Outdated):
 		c.Faults = append(c.Faults, report.Message{Text: "This result is not current. The page Today says why."})

@@ -1,6 +1,8 @@
 package dashboard
 
 import (
+	"cmp"
+	"html/template"
 	"net/url"
 	"slices"
 	"time"
@@ -25,7 +27,7 @@ func (e rowEvent) needsReview() bool { return e.isNew && e.verdict == "" }
 // shows reports whether seen leaves nothing to add about an event of another result, from a time on.
 func (seen rowEvent) shows(e rowEvent, since int64) bool {
 	switch {
-	case !isSameEvent(seen.Event, e.Event):
+	case seen.To.Before(e.From), e.To.Before(seen.From), !isSameEvent(seen.Event, e.Event):
 		return false
 	case isWithin(e.Event, seen.Event):
 		return true
@@ -39,16 +41,17 @@ func (seen rowEvent) shows(e rowEvent, since int64) bool {
 // otherResult has the new events of a patient that the result of her row lacks.
 type otherResult struct {
 	row    row
-	events []rowEvent // most urgent first; not empty
+	events []rowEvent    // most urgent first; not empty
+	ECG    template.HTML // of the first event; set only if that leads the patient's report
 }
 
-// Text words the events. Their times have the weekday, as in a week, because the result may be of another day than the page.
+// Text words the events. Their times have the weekday, or the date once that is ambiguous.
 func (o otherResult) Text() string {
 	var events []storedEvent
 	for _, e := range o.events {
 		events = append(events, storedEvent{review: review{Event: e.Event, Current: &reading{Verdict: e.verdict}}, isDangerous: e.isGrave})
 	}
-	end := o.row.day.To()
+	end := time.Now()
 	return describeStoredEvents(events, patient{From: end.AddDate(0, 0, -7), To: end})
 }
 
@@ -58,6 +61,14 @@ func (o otherResult) Window() string { return o.row.day.Window() }
 // Address returns the address of the patient's report in the result.
 func (o otherResult) Address() string {
 	return "/patients/" + url.PathEscape(o.row.Patient) + "?of=" + o.row.day.ID
+}
+
+// Advice returns what to do if the heartbeat or the signal has ended, and otherwise "".
+func (o otherResult) Advice() string {
+	if o.finding().Ended == nil {
+		return ""
+	}
+	return joinSentences(o.row.open.Advice)
 }
 
 // finding returns what [report.CourseFinding.Compare] needs of the events.
@@ -71,11 +82,23 @@ func (o otherResult) finding() report.CourseFinding {
 
 func (o otherResult) compare(p otherResult) int { return o.finding().Compare(p.finding()) }
 
-// hasUrgent reports whether a course leads with an urgent event, or has a heartbeat or a signal that has ended.
-func hasUrgent(courses report.Courses) bool {
-	return slices.ContainsFunc(courses, func(c report.Course) bool {
-		return c.Finding.Ended != nil || len(c.Finding.Events) > 0 && c.Finding.Events[0].Urgent()
-	})
+// urgentEvents holds the events of those patients of a result who have an urgent one, or a heartbeat or a signal
+// that has ended. A value is nil if the course cannot be unpacked.
+type urgentEvents map[string][]stat.Event
+
+func urgentEventsOf(courses report.Courses, window time.Duration) urgentEvents {
+	out := urgentEvents{}
+	for _, c := range courses {
+		if e := c.Finding.Leading(); c.Finding.Ended == nil && (e == nil || !e.Urgent()) {
+			continue
+		}
+		var events []stat.Event
+		if len(c.Bytes()) > 0 {
+			events = report.FindingOf(c.Unpack(), window).Events
+		}
+		out[c.Summary.Patient] = events
+	}
+	return out
 }
 
 // timeLacking returns the parts of a period about which a row's result says nothing.
@@ -99,30 +122,79 @@ func (r row) timeLacking(period span) []span {
 	return lacking
 }
 
-// mayLackUrgent reports whether a result can have an urgent event that a row lacks, outside the time
-// that it lacks: because it knows of later time or of late data, or has the beginning of the event.
-func (r row) mayLackUrgent(e entry) bool {
-	switch {
-	case !e.urgent:
-		return false
-	case e.end().After(r.day.To()), !e.Asked().Before(r.day.Asked()):
-		return true
-	}
-	isCut := func(v rowEvent) bool { return v.BeganEarlier && v.Urgent() }
-	return e.begin().Before(r.day.From()) && slices.ContainsFunc(r.events, isCut)
+// search looks for the events that a row lacks.
+type search struct {
+	row     row
+	period  span       // of the page
+	lacking []span     // the parts of period about which the row says nothing
+	shown   []rowEvent // the row's, and those found so far
 }
 
-// findOthers sets a row's Others. They have the new events that it lacks: all of those in a period,
-// and the urgent ones after it. ok is false if a result cannot be read.
+// concerns reports whether an event of a result belongs on the page. An urgent one does while it is new in the
+// page's period or later, and until it has a verdict if it is older but of the last seven days.
+func (s search) concerns(e rowEvent, result entry) bool {
+	switch {
+	case !e.isNew:
+		return false
+	case s.isEarlier(e.Event):
+		return e.Urgent() && e.needsReview() && time.Since(e.To) < todayWindows[len(todayWindows)-1].length
+	case e.Urgent():
+		return true
+	case e.Kind.Unread(): // the end of the signal counts while it is the latest news
+		return result.end().After(s.row.day.To())
+	}
+	return e.IsEpisode() && overlapAny([]span{{e.From.Unix(), e.To.Unix()}}, s.lacking)
+}
+
+func (s search) isEarlier(e stat.Event) bool { return !e.To.After(time.Unix(s.period.from, 0)) }
+
+// missing returns those of a result's events that belong on the page and are not yet on it.
+func (s search) missing(events []rowEvent, result entry) []rowEvent {
+	events = slices.DeleteFunc(slices.Clone(events), func(e rowEvent) bool { return !s.concerns(e, result) })
+	return omitShown(events, s.shown, s.period.from)
+}
+
+// mayAdd reports whether a result can have a missing event. Most have none, and opening one is slow.
+func (s search) mayAdd(result entry, urgent urgentEvents) bool {
+	known, hasUrgent := urgent[s.row.Patient]
+	if overlapAny(result.covered[s.row.Patient], s.lacking) || hasUrgent && known == nil {
+		return true
+	}
+	var events []rowEvent
+	for _, e := range known {
+		events = append(events, rowEvent{Event: e, isNew: true})
+	}
+	read := readingsOf(s.row.history, s.row.Patient)
+	read = slices.DeleteFunc(read, func(r *reading) bool { return !r.touches(result.begin(), result.end()) })
+	return slices.ContainsFunc(s.missing(events, result), func(e rowEvent) bool {
+		return !s.isEarlier(e.Event) || reviewOf(e.Event, read).verdict() == ""
+	})
+}
+
+// urgentEvents returns those of a result. If it can no longer be read, all its patients may have some.
+func (l rowLoader) urgentEvents(e *entry) urgentEvents {
+	if !e.urgent || l.urgent[e] != nil {
+		return l.urgent[e]
+	}
+	if s, err := l.workspace.results.summary(l.workspace.querier, e.StoredQuery); err == nil {
+		l.urgent[e] = s.events
+		return s.events
+	}
+	l.urgent[e] = urgentEvents{}
+	for patient := range e.covered {
+		l.urgent[e][patient] = nil
+	}
+	return l.urgent[e]
+}
+
+// findOthers sets a row's Others on the page of a period. ok is false if a result cannot be read.
 func (l rowLoader) findOthers(r *row, period span) (ok bool) {
 	var all []otherResult
-	ok, lacking := true, r.timeLacking(period)
+	ok = true
+	s := search{*r, period, r.timeLacking(period), slices.Clone(r.events)}
 	for i, e := range l.entries {
-		if e.ID == r.day.ID || !e.hasCourses() || !overlapAny(e.covered[r.Patient], []span{{period.from, openEnd}}) {
+		if e.ID == r.day.ID || !e.hasCourses() || !s.mayAdd(e, l.urgentEvents(&l.entries[i])) {
 			continue
-		}
-		if !overlapAny(e.covered[r.Patient], lacking) && !r.mayLackUrgent(e) {
-			continue // most results are superseded, and opening one is slow
 		}
 		other, err := l.load(&l.entries[i], r.Patient)
 		if err != nil {
@@ -130,11 +202,8 @@ func (l rowLoader) findOthers(r *row, period span) (ok bool) {
 			ok = false
 			continue
 		}
-		events := slices.DeleteFunc(slices.Clone(other.events), func(v rowEvent) bool {
-			return !r.mustShow(v, other, period, lacking)
-		})
-		if events = omitShown(events, r.events, period.from); len(events) > 0 {
-			all = append(all, otherResult{other, events})
+		if events := s.missing(other.events, e); len(events) > 0 {
+			all, s.shown = append(all, otherResult{row: other, events: events}), append(s.shown, events...)
 		}
 	}
 	slices.SortStableFunc(all, otherResult.compare)
@@ -147,19 +216,6 @@ func (l rowLoader) findOthers(r *row, period span) (ok bool) {
 	slices.SortStableFunc(r.Others, otherResult.compare)
 	r.IsGrave = r.IsGrave || r.anyEvent(func(e rowEvent) bool { return e.isNew && e.isGrave })
 	return ok
-}
-
-// mustShow reports whether an event of another row concerns a row that lacks some of a period.
-func (r row) mustShow(e rowEvent, other row, period span, lacking []span) bool {
-	switch {
-	case !e.isNew, !e.To.After(time.Unix(period.from, 0)):
-		return false
-	case e.Urgent():
-		return true
-	case e.Kind.Unread(): // the end of the signal counts while it is the latest news
-		return other.day.To().After(r.day.To())
-	}
-	return e.IsEpisode() && overlapAny([]span{{e.From.Unix(), e.To.Unix()}}, lacking)
 }
 
 func omitShown(events, shown []rowEvent, since int64) []rowEvent {
@@ -183,9 +239,7 @@ func (r *row) rankByOthers() {
 		}
 	}
 	for _, o := range r.Others {
-		if o.finding().Ended != nil {
-			r.Advice = joinSentences(o.row.open.Advice)
-		}
+		r.Advice = cmp.Or(o.Advice(), r.Advice)
 	}
 }
 

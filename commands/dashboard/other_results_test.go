@@ -51,7 +51,7 @@ func TestAShorterTrendAddsItsUrgentFindingsToTheDay(t *testing.T) {
 		keepDay(t, s, time.Now(), func(time.Time) []stat.PatientCourse {
 			return []stat.PatientCourse{days.New(to.Add(-24*time.Hour), true).Course("p-0001"), days.New(to.Add(-24*time.Hour), true).Course("p-0002")}
 		})
-		must.Lacks(t, b.page("/"), "Asystole")
+		b.shows("/", "Asystole, 12 s at Tue 10:10") // only a verdict takes it away
 	})
 }
 
@@ -103,6 +103,40 @@ func TestAnHourOfECGHidesNothingOfTheHourBeforeIt(t *testing.T) {
 	}
 }
 
+func TestALaterTrendKeepsTheEventsBeforeItAndTheRoundGoesOn(t *testing.T) {
+	const m = time.Minute
+	testkit.At(t, eightOClock.Add(5*time.Hour), func(t *testing.T) {
+		s, b := treating(t, "p-0001", "p-0002", "p-0003")
+		keepPeriod(t, s, 0, 60*m, "p-0002 p-0001 p-0003", episode{event.Pause, 10 * m, 5 * time.Second, 0})
+		hour := keepPeriod(t, s, 90*m, 150*m, "p-0001", episode{event.Asystole, 129 * m, 12 * time.Second, 0})
+		keepPeriod(t, s, 150*m, 270*m, "p-0001")
+		compare(t, listed(b.page("/"))[:1], "p-0001: Asystole, 12 s at Tue 10:09")
+		b.shows(first, "Another result has: Asystole, 12 s at Tue 10:09.*In the time of this report: Nothing found in 2 h")
+		must.Contains(t, b.page(first+"?of="+hour), `href="/patients/p-0002">Next`)
+	})
+}
+
+func TestAnUrgentEventStaysForAWeekOrUntilItsVerdict(t *testing.T) {
+	const day = 24 * time.Hour
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := treating(t, "p-0001")
+		keepPeriod(t, s, -8*day, -7*day, "p-0001", episode{vf, -7*day - time.Hour, 40 * time.Second, 0})
+		asystole := episode{event.Asystole, -2 * day, 19 * time.Second, 0}
+		for i := range 10 {
+			keepPeriod(t, s, -3*day, -time.Duration(i)*time.Hour-day, "p-0001", asystole)
+		}
+		days := keepPeriod(t, s, -3*day, -day, "p-0001", asystole)
+		keepPeriod(t, s, -day, 0, "p-0001")
+		compare(t, listed(b.page("/")), "p-0001: Asystole, 19 s at Sun 08:00")
+		must.Lacks(t, b.page("/"), "fibrillation")
+		must.Equal(t, s.workspace.results.forToday, 2) // one result with the event suffices
+
+		must.Equal(t, b.press(b.formsAt(first + "?of=" + days)[0].fields, confirmed), http.StatusSeeOther)
+		b.shows("/", "Nothing new in 1 patient")
+		must.Equal(t, s.workspace.results.forToday, 1)
+	})
+}
+
 func TestAReadingOfAPartLeavesThatOfTheWhole(t *testing.T) {
 	const h, stays, returns = time.Hour, "Nothing new in 1 patient", "1 of 1 patient to review"
 	af, asystole := episode{event.AtrialFibrillation, -6 * h, 4 * h, 110}, episode{event.Asystole, -4*h - 20*time.Second, 40 * time.Second, 0}
@@ -149,7 +183,12 @@ func TestASilentGatewayLeavesWhatIsKnown(t *testing.T) {
 		compare(t, listed(page), "p-0001: Pause, 5 s at 07:00", "p-0002: Nothing found in 24 h")
 		wantAll(t, page, "<h1>1 of 2 patients not assessable</h1>", "Nothing is known since Tue 22 Dec 07:55")
 		must.Equal(t, strings.Count(page, "did not answer"), 1)
-		w.shows(first, "Confirmed: Pause, 5 s.*The last query brought no result. Gateway gw-1 did not answer")
+		w.shows(first, "Confirmed: Pause, 5 s.*Nothing is known since Tue 22 Dec 07:55.*The last query brought no result. Gateway gw-1 did not answer")
+
+		w.silent = []string{"p-0002"}
+		time.Sleep(10 * time.Minute)
+		w.query("24h")
+		w.shows("/patients/p-0002", "Nothing is known since Tue 22 Dec 08:05. In the time of this report: Nothing found in 24 h")
 	})
 }
 

@@ -79,12 +79,15 @@ func (r *row) markOutdated(failures []failedQuery, wanted span) {
 // outdate says why a row does not show the wanted window. It keeps a finding, but no longer counts as nothing new.
 func (r *row) outdate(why string, wanted span) {
 	r.Outdated = why
-	if r.day == nil || r.group == lookFirst {
+	if r.day == nil {
 		return
 	}
 	known, unknown := "Before that: ", "Nothing is known since "+web.FormatDateTime(r.day.To(), time.Now())
 	if has := r.day.window(); has.to >= wanted.to && has.from > wanted.from {
 		known, unknown = "Since then: ", "Nothing is known before "+web.FormatDateTime(r.day.From(), time.Now())
+	}
+	if r.Unknown = unknown; r.group == lookFirst {
+		return
 	}
 	if r.isConfirmed {
 		r.Text, r.group = joinSentences(r.Text, unknown), unjudged

@@ -35,7 +35,8 @@ type summary struct {
 	af       afByPatient
 	leading  leadingEvents
 	covered  coverage
-	urgent   bool           // see hasUrgent
+	urgent   bool // events is not empty
+	events   urgentEvents
 	headline report.Finding // see headlineOf
 	file     fs.FileInfo
 	damage   error // if it is set, only file is valid
@@ -127,8 +128,9 @@ func (c *results) load(q *querier.Querier, k querier.StoredQuery, decode func(*q
 		c.summaries = map[record.Hash]*summary{}
 	}
 	courses := s.Courses.Summaries()
+	events := urgentEventsOf(s.Courses, entry{StoredQuery: k}.windowLength())
 	c.summaries[k.ID] = &summary{From: s.From, To: s.To, Why: s.Why, Page: listedPage(s), af: afOf(courses), leading: leadingEventsOf(s.Courses),
-		covered: coverageOf(courses, entry{StoredQuery: k}.window()), urgent: hasUrgent(s.Courses), headline: headlineOf(s.Courses), file: file, damage: err}
+		covered: coverageOf(courses, entry{StoredQuery: k}.window()), urgent: len(events) > 0, events: events, headline: headlineOf(s.Courses), file: file, damage: err}
 	return &openResult{Stored: s, id: k.ID}, err
 }
 

@@ -39,6 +39,7 @@ type row struct {
 	Of        string // query string of the patient's address
 	NotSought string // empty if the group says it
 	Outdated  string // see [row.markOutdated]
+	Unknown   string // the time that an outdated row lacks
 	Returned  string // see [workspace.describeReturn]
 
 	keptStrips   []stat.ECG    // see [rowLoader.keepStrips]

@@ -103,8 +103,8 @@ func newRandomWard(t *testing.T, seed uint64) *randomWard {
 		return &querier.Result{Query: &fsm.Query{}}, nil
 	}
 	for _, p := range w.patients {
-		for slot := -60; slot < 30; slot++ { // windows begin and end at half hours, and so cut these events
-			if w.random.IntN(3+max(slot, -slot)/2) > 0 {
+		for slot := -150; slot < 30; slot++ { // windows begin and end at half hours, and so cut these events
+			if w.random.IntN(3+min(max(slot, -slot)/2, 20)) > 0 {
 				continue
 			}
 			rank := w.random.IntN(len(plantedKinds))
@@ -135,7 +135,7 @@ func (w *randomWard) step() {
 		at := time.Now().Add(-time.Duration(10+w.random.IntN(240)) * m)
 		send("/patients/"+pick(w.random, w.patients...)+"/ecg", url.Values{"at": {at.Format(typedMoment)}})
 	case action < 7 || len(w.reports) == 0: // as from the terminal
-		to := time.Now().Add(-5*m - pick(w.random, 0, 0, 0, 30*m, h, 3*h, 20*h)).Truncate(pick(w.random, 5*m, 30*m, 30*m))
+		to := time.Now().Add(-5*m - pick(w.random, 0, 0, 0, 30*m, h, 3*h, 20*h, 40*h)).Truncate(pick(w.random, 5*m, 30*m, 30*m))
 		some := slices.DeleteFunc(slices.Clone(w.patients), func(string) bool { return w.random.IntN(3) == 0 })
 		if len(some) == 0 {
 			some = w.patients
@@ -257,37 +257,42 @@ func (w *randomWard) readAny() {
 }
 
 var (
-	windowOfToday = regexp.MustCompile(`<p class="lead">\w+ (\d+ \w+, \d\d:\d\d) to \w+ (\d+ \w+) 2026, (\d\d:\d\d)`)
+	windowOfToday = regexp.MustCompile(`<p class="lead">\w+ (\d+ \w+, \d\d:\d\d) to [^<]*`)
 	reportLinks   = regexp.MustCompile(`href="(/patients/[^"]*)"`)
 )
 
-// checkToday wants each patient with such an event under "Review first", with a headline that is at least as
-// urgent, and with a link to a report in which the event can be read.
+// checkToday wants each patient with such an event in any result under "Review first", with a headline that is at
+// least as urgent, and with a link to a report in which the event can be read. Her own report must have that link
+// too. All events are of the last seven days.
 func (w *randomWard) checkToday() {
 	if len(w.reports) == 0 {
 		return
 	}
 	page := w.page("/")
 	m := windowOfToday.FindStringSubmatch(page)
-	must.Equal(w.T, len(m), 4)
+	must.Equal(w.T, len(m), 2)
 	from, err := time.ParseInLocation("2006 2 Jan, 15:04", "2026 "+m[1], time.Local)
-	must.OK(w.T, err)
-	to, err := time.ParseInLocation("2006 2 Jan 15:04", "2026 "+m[2]+" "+m[3], time.Local)
 	must.OK(w.T, err)
 	_, toReview, _ := strings.Cut(page, "<h2>Review first</h2>")
 	toReview, _, _ = strings.Cut(toReview, "<h2")
 	offered := map[string][]eventForm{}
 	for _, link := range reportLinks.FindAllStringSubmatch(toReview, -1) {
 		path, _, _ := strings.Cut(link[1], "?")
+		if path != link[1] {
+			must.Contains(w.T, w.page(path), link[0])
+		}
 		offered[path] = append(offered[path], w.formsAt(link[1])...)
 	}
 	for _, e := range w.events {
-		for _, seen := range e.stored {
-			part := seen.within(interval{from, to})
-			if part.length() < plantedKinds[e.rank].least || slices.ContainsFunc(e.read, func(r interval) bool { return r.has(part) }) {
+		for _, part := range e.stored {
+			toRead := part
+			if part.to.After(from) { // an event that continues into the window is read once
+				toRead = part.within(interval{from, part.to})
+			}
+			if part.length() < plantedKinds[e.rank].least || slices.ContainsFunc(e.read, func(r interval) bool { return r.has(toRead) }) {
 				continue
 			}
-			isOffered := slices.ContainsFunc(offered["/patients/"+e.patient], func(f eventForm) bool { return f.within(part).length() > 0 })
+			isOffered := slices.ContainsFunc(offered["/patients/"+e.patient], func(f eventForm) bool { return f.within(e.interval).length() > 0 })
 			if !isOffered || part.has(e.interval) && !leadsWithRank(listed(toReview), e) {
 				w.Fatalf("Today, %s, lacks %s of %s from %s for %s (in a report: %t):\n%s", m[0], plantedKinds[e.rank].name, e.patient,
 					part.from.Format(time.Stamp), part.length(), isOffered, strings.Join(listed(page), "\n"))
