@@ -230,3 +230,16 @@ func TestPatternsAreReviewedLikeEvents(t *testing.T) {
 		wantAll(t, b.page("/patients/p-0001"), "Slow rate, 1 event between")
 	})
 }
+
+func TestAReportThatAnotherResultLeadsHasItsStrip(t *testing.T) {
+	for statistics, hasStrip := range map[string]bool{"course ecg": true, "course": false} {
+		t.Run(statistics, func(t *testing.T) {
+			testkit.At(t, eightOClock, func(t *testing.T) {
+				w := newAnsweringWard(t, trendRule(statistics, "p-0002"))
+				keepDay(t, w.s, time.Now().AddDate(0, 0, -2), func(to time.Time) []stat.PatientCourse { return courses.Ward(to)[1:2] })
+				w.query("24h")
+				must.ContainsIf(t, w.page("/patients/p-0002"), `<div class="thumb">`, hasStrip)
+			})
+		})
+	}
+}
