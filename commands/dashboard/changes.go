@@ -3,6 +3,7 @@ package dashboard
 import (
 	"cmp"
 	"html/template"
+	"iter"
 	"maps"
 	"math"
 	"slices"
@@ -41,12 +42,25 @@ func byWindow(entries []entry) (out []*entry) {
 	return out
 }
 
-// previousOf returns the first of the older entries that is a result of the same query, or nil.
-func previousOf(e *entry, older []*entry) *entry {
-	for _, o := range older {
-		if o.key == e.key && !o.Shown.Page.Stopped() {
-			return o
+// earlierWindows returns the newest result of each other window of an entry's query. older is ordered by [byWindow].
+func earlierWindows(e *entry, older []*entry) iter.Seq[*entry] {
+	return func(yield func(*entry) bool) {
+		last := e
+		for _, o := range older {
+			if o.key != e.key || o.Shown.Page.Stopped() || o.Shown.From.Equal(last.Shown.From) {
+				continue
+			}
+			if last = o; !yield(o) {
+				return
+			}
 		}
+	}
+}
+
+// previousOf returns the first of [earlierWindows], or nil.
+func previousOf(e *entry, older []*entry) *entry {
+	for o := range earlierWindows(e, older) {
+		return o
 	}
 	return nil
 }
@@ -91,6 +105,7 @@ func (c change) String() string {
 // comparison is what distinguishes a result from an earlier one of the same query.
 type comparison struct {
 	changes    []change // gravest first
+	recounted  []string // the counts of beats that differ, as they nearly always do
 	uncompared []string // the figures that only one of them has
 	remarks    []string
 	hasNewSign bool // a trend has new AF, or a graver event than before
@@ -108,6 +123,9 @@ func compareResults(before, after entry) (c comparison, ok bool) {
 		return comparison{remarks: []string{"not comparable: different patients"}}, false
 	}
 	c.compareNumbers(before.Shown.Page.Numbers(), after.Shown.Page.Numbers())
+	if after.Record.Statistic != string(stat.Count) {
+		c.setCountsAside()
+	}
 	if after.isUnjudged() { // poor data can show a disorder, but no recovery
 		if c.changes = slices.DeleteFunc(c.changes, func(x change) bool { return !x.isWorse() }); len(c.changes) == 0 {
 			return comparison{remarks: []string{"not comparable: this result could not be judged"}}, false
@@ -139,6 +157,15 @@ func (c *comparison) compareNumbers(before, after []report.Number) {
 		c.uncompared = append(c.uncompared, was.Name)
 	}
 	slices.SortStableFunc(c.changes, gravestFirst)
+}
+
+// setCountsAside moves the counts of beats from the changes to recounted.
+func (c *comparison) setCountsAside() {
+	isCount := func(x change) bool { return x.is.Key == report.NameOf(stat.Count, stat.RR) }
+	if i := slices.IndexFunc(c.changes, isCount); i >= 0 {
+		c.recounted = []string{c.changes[i].is.Name}
+		c.changes = slices.Delete(c.changes, i, i+1)
+	}
 }
 
 // leadingEvents holds the most urgent event of those patients of a trend who have an urgent one.
@@ -209,13 +236,15 @@ func describeChange(before, after entry) (text string, moved bool) {
 	case !ok || parts != nil:
 	case after.isCourse(): // its only figure counts patients, whose findings may be others
 		parts = []string{"as many patients with a finding"}
+	case c.recounted != nil:
+		parts, c.recounted = []string{"only the number of beats has changed"}, nil
 	case c.uncompared != nil:
 		parts = []string{"no change in the figures that both results have"}
 	default:
 		parts = []string{"as before"}
 	}
 	parts = append(parts, c.remarks...)
-	if others != nil {
+	if others = append(others, c.recounted...); others != nil {
 		parts = append(parts, "also changed: "+strings.Join(others, ", "))
 	}
 	if c.uncompared != nil {
@@ -285,8 +314,8 @@ func newsOfQuery(e *entry, older []*entry) news {
 // trendOf draws a figure of an entry, and its values in up to eleven older results about the same patients.
 func trendOf(f report.Number, e *entry, older []*entry) template.HTML {
 	values := []float64{f.X}
-	for _, o := range older {
-		if len(values) == 12 || o.key != e.key || o.Shown.Page.Whom != e.Shown.Page.Whom || o.isUnjudged() {
+	for o := range earlierWindows(e, older) {
+		if len(values) == 12 || o.Shown.Page.Whom != e.Shown.Page.Whom || o.isUnjudged() {
 			continue
 		}
 		for _, was := range o.Shown.Page.Numbers() {

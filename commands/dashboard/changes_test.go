@@ -114,6 +114,32 @@ func TestWhatChangedHasEveryChangeForTheWorseFirst(t *testing.T) {
 	must.Equal(t, got, []string{"pauses 25 up from 0", "fast 130 up from 70", "slow 40 down from 70", "faster 150 up from 70"})
 }
 
+func TestARepeatKeepsTheChangeFromThePreviousWindow(t *testing.T) {
+	calm, paused := withNumbers(eightOClock.Add(-2*time.Hour), "k", "Pauses over 3 s|0"), withNumbers(eightOClock, "k", "Pauses over 3 s|25")
+	all := addChanges([]entry{paused, paused, calm, calm})
+	must.Equal(t, []string{all[0].Change, all[2].Change}, []string{"Pauses over 3 s up from 0 to 25", ""})
+	once := newsOf(addChanges([]entry{paused, calm}))
+	must.Equal(t, len(once), 1)
+	must.Equal(t, newsOf(all)[0].Trend, once[0].Trend)
+}
+
+func TestACountOfBeatsIsNoNewsUnlessItWasQueried(t *testing.T) {
+	for _, tt := range []struct {
+		statistic  stat.Statistic
+		rate, want string
+	}{
+		{stat.Profile, "70", "only the number of beats has changed"},
+		{stat.Profile, "71", "Mean heart rate up from 70 to 71; also changed: Beats accepted"},
+		{stat.Count, "70", "Beats accepted down from 9 to 7"},
+	} {
+		now := withNumbers(eightOClock, "k", "Beats accepted|7", "Mean heart rate|"+tt.rate)
+		now.Record.Statistic = string(tt.statistic)
+		all := addChanges([]entry{now, withNumbers(eightOClock.AddDate(0, 0, -1), "k", "Beats accepted|9", "Mean heart rate|70")})
+		must.Equal(t, all[0].Change, tt.want)
+		must.Equal(t, newsOf(all) != nil, strings.Contains(tt.want, " from "))
+	}
+}
+
 func TestAFailedCheckIsNoResultToCompareWith(t *testing.T) {
 	failed := withNumbers(eightOClock.Add(-3*time.Hour), "k")
 	failed.Shown.Page.Badge.Icon = report.IconStop
