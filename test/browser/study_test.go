@@ -84,7 +84,7 @@ func TestAResearcherQueriesACohort(t *testing.T) {
 
 	b.press("[role=alert] .btn")
 	b.answered()
-	b.shows("h1", "^Figures across patients of af$")
+	b.shows("h1", "^Figures across patients of cohort af$")
 	b.shows(".figures", "Pauses or missed beats.*3.*of 11 patients.*95 % CI 9.7 to 56.6 %")
 	must.Equal(t, get(b.tab, "count the estimates", chromedp.Evaluate[int](`document.querySelectorAll("svg.wide .dot").length`)), 6)
 	b.look("study-result")

@@ -9,8 +9,8 @@ import (
 )
 
 // A variance or standard deviation of RR intervals may come with the figures of all intervals. Those
-// include irregular beats, so none is named or coded as SDNN. They are not among [fieldsOf]: exports
-// add them after the released rows, and no note about rejected beats applies to them.
+// include irregular beats, so none is named or coded as SDNN. They are not among [fieldsOf]: FHIR and
+// --output csv add them after the released rows, and no note about rejected beats applies to them.
 
 // Labels of the figures of all intervals, which are also their names in CSV and their codes in FHIR.
 const (

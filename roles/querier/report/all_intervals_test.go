@@ -106,8 +106,8 @@ func TestExportsAddAllIntervalsAfterTheReleasedValues(t *testing.T) {
 	keep(t, "ward", bundleOf(t, in, ""))
 	must.Equal(t, printedAs(t, cli.CSV, in.Output), strings.Replace(printedAs(t, cli.CSV, plain.Output), "\nheart_rate,",
 		"\nall_intervals_stddev,"+string(all.StdDev)+" ms\nall_intervals_rmssd,"+string(all.RMSSD)+" ms\nheart_rate,", 1))
-	must.Equal(t, document(t, in.WriteCSV), strings.Replace(document(t, plain.WriteCSV), "\nMean heart rate,",
-		"\nSD of all intervals,21,ms,with irregular beats\nRMSSD of all intervals,33,ms,with irregular beats\nMean heart rate,", 1))
+	must.Contains(t, document(t, in.WriteCSV), "UTC,,\nSD of all intervals,21,ms,with irregular beats\nRMSSD of all intervals,33,ms,with irregular beats\n"+
+		`Pooled SD of RR intervals,20,ms,"in 1 h, without irregular beats"`) // the report follows its page
 
 	var before, after fhirBundle
 	must.OK(t, json.Unmarshal([]byte(bundleOf(t, plain, "")), &before))

@@ -22,7 +22,7 @@ import (
 // TestPage checks the report's content, and that it is self-contained and small enough for e-mail.
 func TestPage(t *testing.T) {
 	for statistic, want := range map[stat.Statistic][]string{
-		stat.Summary:    {"Distribution of ward-a, 1 hour", "4 of 6 patients", "2 of 3 gateways answered", "Gateway gw-3 is missing", "SDNN", "RR intervals", "within patients"},
+		stat.Summary:    {"Distribution of cohort ward-a, 1 hour", "4 of 6 patients", "2 of 3 gateways answered", "Gateway gw-3 is missing", "SDNN", "RR intervals", "within patients"},
 		stat.Arrhythmia: {"The sums of 1 h show no slow, fast or irregular rhythm.", "not a medical device"},
 	} {
 		in := inputOf(t, stat.Spec{Statistic: statistic, Signal: stat.RR})

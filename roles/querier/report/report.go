@@ -37,7 +37,7 @@ func (in Input) title() string {
 	case in.Output.Cohort == "all":
 		title += " of all patients"
 	default:
-		title += " of " + in.Output.Cohort
+		title += " of cohort " + in.Output.Cohort
 	}
 	if in.Output.IsOfStudy {
 		return title

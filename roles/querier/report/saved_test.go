@@ -157,6 +157,12 @@ func checkSavedFiles(t *testing.T, in Input) {
 		}
 		names[n.name] = true
 	}
+	afterQuery := rows[slices.IndexFunc(rows, func(row []string) bool { return row[0] == "query" }):]
+	must.Equal(t, len(numbersInSheet(afterQuery)), 1) // the eligible patients
+	if in.Output.AllIntervals != nil {
+		must.Equal(t, inSheet[0].name, page.Figures[0].Name)
+	}
+	must.Lacks(t, text, `"text": "Beats rejected"`) // in the CSV, that is their number
 	for _, f := range figures {
 		inSheet, inBundle = takeNumber(t, "CSV", inSheet, f), takeNumber(t, "bundle", inBundle, f)
 	}
