@@ -34,8 +34,11 @@ type form struct {
 	TakesMinimum                   bool   // the statistic patients requires every member, unless the querier gives a minimum
 
 	periods  map[offer][]string // the values of Times that each allowed pair has, the default first
-	tooSmall []string           // the values of Cohorts that have fewer members than a result needs
+	tooSmall []string           // the values of Cohorts that can have a result only for a time with other members
 }
+
+// obstacleFinder is the result of [querier.Querier.FindObstacles].
+type obstacleFinder func(querier.Request, config.Rule) querier.Obstacles
 
 // offer is a pair of values of the fields whom and what.
 type offer struct{ whom, what string }
@@ -64,7 +67,7 @@ var (
 	wholeRecordings = choice{Value: "whole", Title: "Whole recordings", Says: "over their whole recordings"}
 )
 
-func formOf(c *config.Cluster, id string) form {
+func formOf(c *config.Cluster, id string, obstacles obstacleFinder) form {
 	f := form{periods: map[offer][]string{}}
 	rules := c.Rules(id)
 	var purposes []string
@@ -79,6 +82,9 @@ func formOf(c *config.Cluster, id string) form {
 			if len(cohort.Patients) < r.MinCohort { // only a time with its former members can have a result
 				whom.Text = fmt.Sprintf("%s now, and a result needs %d", cli.Count(len(cohort.Patients), "patient"), r.MinCohort)
 				f.tooSmall = append(f.tooSmall, whom.Value)
+			} else if n := obstacles(querier.Request{Cohort: name}, r).Isolated; n > 0 {
+				whom.Text = fmt.Sprintf("not available now: a result would isolate the %s whom you may not query by name", cli.Count(n, "patient"))
+				f.tooSmall = append(f.tooSmall, whom.Value)
 			}
 			f.Cohorts = append(f.Cohorts, whom)
 			f.Fewest = max(f.Fewest, r.MinCohort)
@@ -88,7 +94,7 @@ func formOf(c *config.Cluster, id string) form {
 	}
 	slices.Sort(purposes)
 	f.Purpose = "For " + strings.Join(slices.Compact(purposes), " or ")
-	hasNothing := func(whom choice) bool { return !f.addOffers(c, rules, whom.Value) }
+	hasNothing := func(whom choice) bool { return !f.addOffers(c, rules, whom.Value, obstacles) }
 	f.Cohorts, f.Patients = slices.DeleteFunc(f.Cohorts, hasNothing), slices.DeleteFunc(patientChoices(rules, time.Now()), hasNothing)
 	f.addTimes(rules)
 	return f
@@ -131,7 +137,7 @@ func statisticChoices() []choice {
 
 // addOffers adds the statistics that rules allow for a cohort or a patient, and reports whether there is one.
 // A statistic is offered for heart rates only if it is not allowed for intervals.
-func (f *form) addOffers(c *config.Cluster, rules []config.Rule, whom string) (hasOffer bool) {
+func (f *form) addOffers(c *config.Cluster, rules []config.Rule, whom string, obstacles obstacleFinder) (hasOffer bool) {
 	subject := typedForm(url.Values{"whom": {whom}})
 	ask := querier.Request{Cohort: subject.Cohort, Patients: strings.Fields(subject.Patient)}
 	lacksCommon := false
@@ -145,8 +151,11 @@ func (f *form) addOffers(c *config.Cluster, rules []config.Rule, whom string) (h
 			rule, ok = ask.RuleAmong(c, rules)
 			what.Value, what.Text = what.Value+" "+string(stat.HR), ""
 		}
-		periods, isAllowed := periodsOf(ask, rule)
-		if !ok || !isAllowed {
+		if !ok {
+			continue
+		}
+		periods, isAllowed := periodsOf(ask, rule, obstacles(ask, rule))
+		if !isAllowed {
 			continue
 		}
 		f.periods[offer{whom, what.Value}] = periods
@@ -169,9 +178,15 @@ func titleOf(spec stat.Spec) string {
 }
 
 // periodsOf returns the periods that a rule allows for a request, the default first. isAllowed is false if
-// its grain rules out a typed period too.
-func periodsOf(ask querier.Request, rule config.Rule) (periods []string, isAllowed bool) {
-	if rule.IsResearch() && ask.MayOmitWindow() {
+// a typed period is ruled out too.
+func periodsOf(ask querier.Request, rule config.Rule, o querier.Obstacles) (periods []string, isAllowed bool) {
+	fitsTyped := ask.FitsGrain(rule.Grain, 2*rule.Grain.Std())
+	switch {
+	case o.DividesFiles:
+		return nil, false
+	case o.Isolated > 0: // the cohort may have had other members
+		return nil, fitsTyped
+	case rule.IsResearch() && ask.MayOmitWindow() && !o.IsLive:
 		periods = append(periods, wholeRecordings.Value)
 	}
 	wouldCut := rule.IsResearch() && ask.Spec.Statistic == stat.Patients // a period that ends now would use up parts of recordings
@@ -180,7 +195,7 @@ func periodsOf(ask querier.Request, rule config.Rule) (periods []string, isAllow
 			periods = append(periods, w.Value)
 		}
 	}
-	return periods, len(periods) > 0 || ask.FitsGrain(rule.Grain, 2*rule.Grain.Std())
+	return periods, len(periods) > 0 || fitsTyped
 }
 
 // addTimes adds the periods that some offer has.
@@ -240,8 +255,8 @@ func cohortTitle(cohort string) string {
 }
 
 // selectChoices gives each choice an id, and selects the chosen one of each group. In place of a missing one it
-// selects the first that the policy allows with the others. isRecording may be nil.
-func (f *form) selectChoices(chosen url.Values, isRecording func(whom string) bool) {
+// selects the first that the policy allows with the others.
+func (f *form) selectChoices(chosen url.Values) {
 	selectIn := func(name string, isAllowed func(string) bool, lists ...[]choice) string {
 		all, want := slices.Concat(lists...), chosen.Get(name)
 		if len(all) > 0 && !hasChoice(all, want) {
@@ -259,10 +274,6 @@ func (f *form) selectChoices(chosen url.Values, isRecording func(whom string) bo
 	whom := selectIn("whom", func(whom string) bool { return !slices.Contains(f.tooSmall, whom) }, f.Cohorts, f.Patients)
 	what := selectIn("what", func(what string) bool { _, ok := f.periods[offer{whom, what}]; return ok }, f.What)
 	periods := append(slices.Clone(f.periods[offer{whom, what}]), otherPeriod)
-	mayBeLive := isRecording != nil && periods[0] == wholeRecordings.Value && !chosen.Has("window")
-	if mayBeLive && isRecording(whom) {
-		periods = periods[1:]
-	}
 	selectIn("window", func(period string) bool { return period == periods[0] }, f.Times, []choice{{Value: otherPeriod}})
 }
 

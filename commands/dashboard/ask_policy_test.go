@@ -88,8 +88,9 @@ func combinations(b *browser, visit func(typed url.Values, isOffered bool)) {
 // isAccepted posts the form, and reports whether the query passes the ledger's rules.
 func isAccepted(s *server, b *browser, typed url.Values) bool {
 	code, _ := b.post("/ask", typed)
-	if code == http.StatusSeeOther {
-		<-s.workspace.queue
+	select {
+	case <-s.workspace.queue:
+	default: // refused, or pending since an earlier post
 	}
 	return code != http.StatusUnprocessableEntity
 }
@@ -154,6 +155,42 @@ func TestACohortThatIsTooSmallIsNotPreselected(t *testing.T) {
 		page := b.page("/ask")
 		must.Equal(t, selected(page).Get("whom"), "patient p-0001")
 		must.Contains(t, page, "3 patients now, and a result needs 4")
+	})
+}
+
+func TestACohortThatWouldIsolateOtherDoctorsPatientsIsNotOffered(t *testing.T) {
+	for least, want := range map[int]string{9: "cohort east", 10: "patient p-0001"} {
+		testkit.At(t, ledgerStart.Add(20*time.Minute), func(t *testing.T) {
+			l := fsmtest.Keyed(t, fsmtest.Options{Patients: 4})
+			const variance = "statistics: [variance], signals: [rr], purpose: clinical, "
+			setRules(l, variance+"patients: [p-0001, p-0002], min_cohort: 1", variance+fmt.Sprint("cohorts: [east], min_cohort: ", least))
+			_, b := dashboardOn(t, l)
+			must.Equal(t, selected(b.page("/ask")).Get("whom"), want)
+			must.ContainsIf(t, b.page("/ask"), "would isolate the 9 patients whom you may not query by name", least == 10)
+			combinations(b, func(typed url.Values, isOffered bool) {
+				if typed.Get("window") == "24h" {
+					must.Equal(t, isOffered, least == 9 || typed.Get("whom") != "cohort east")
+				}
+			})
+		})
+	}
+}
+
+func TestAWrongPeriodIsWordedForTheForm(t *testing.T) {
+	testkit.At(t, ledgerStart.Add(20*time.Minute), func(t *testing.T) {
+		l := fsmtest.Keyed(t, fsmtest.Options{Patients: 4})
+		const care = ", signals: [rr], min_cohort: 3, purpose: clinical"
+		setRules(l, "statistics: [variance], cohorts: [all], grain: 1d"+care, "statistics: [profile, course], patients: [p-0001]"+care)
+		_, b := dashboardOn(t, l)
+		for _, tt := range [][4]string{
+			{"cohort all", "variance", "2 hours", "The policy allows you only whole days (UTC), and this period contains none"},
+			{"patient p-0001", "course", "10 days", "Events and ECG are shown for at most 7 days"},
+			{"patient p-0001", "profile", "500 days", " at most "},
+		} {
+			_, page := b.post("/ask", url.Values{"whom": {tt[0]}, "what": {tt[1]}, "window": {"other"}, "from": {tt[2]}})
+			must.Contains(t, page, tt[3], "Next: ")
+			must.Lacks(t, page, "e.g.")
+		}
 	})
 }
 

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"statnet/config"
+	"statnet/roles/querier"
 	"statnet/roles/querier/explain"
+	"statnet/stat"
 	"statnet/test/must"
 )
 
@@ -18,18 +20,18 @@ func TestForm(t *testing.T) {
 		{Querier: "dr-a", Statistics: []string{"mean", "arrhythmia"}, Signals: []string{"rr"}, Cohorts: []string{"ward-a"}, MinCohort: 3, Purpose: "clinical"},
 		{Querier: "dr-b", Statistics: []string{"series"}, Signals: []string{"rr"}, Patients: []string{"p-1", "p-10", "p-2"}},
 	}}
-	f := formOf(c, "dr-a")
-	f.selectChoices(nil, nil)
+	f := formOf(c, "dr-a", noObstacles)
+	f.selectChoices(nil)
 	if len(f.Cohorts) != 1 || f.Cohorts[0].Title != "Ward-a together" || len(f.Patients) != 0 || len(f.What) != 3 || f.What[1].Value != "mean" || f.Fewest != 3 || f.Purpose != "For treatment" {
 		t.Errorf("dr-a is offered %+v", f)
 	}
 	if !f.What[0].Checked || f.What[1].Checked || !strings.Contains(f.sentenceCSS(), "form:has(#what1:checked) .what1") {
 		t.Errorf("marked %+v, spelled by %s", f.What, f.sentenceCSS())
 	}
-	if f := formOf(c, "dr-b"); f.Patients[1].Title != "p-2" || f.Patients[2].Title != "p-10" {
+	if f := formOf(c, "dr-b", noObstacles); f.Patients[1].Title != "p-2" || f.Patients[2].Title != "p-10" {
 		t.Errorf("dr-b is offered patients out of order: %+v", f.Patients)
 	}
-	if f := formOf(c, "dr-c"); len(f.What) != 0 {
+	if f := formOf(c, "dr-c", noObstacles); len(f.What) != 0 {
 		t.Errorf("a stranger is offered %+v", f)
 	}
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
@@ -45,7 +47,7 @@ func TestForm(t *testing.T) {
 		{"2026-12-22T06:00:00Z", "now", 6 * time.Hour, ""},
 		{"3 days", "1 day", 48 * time.Hour, ""},
 		{"yesterday 8:00", "yesterday 20:00", 12 * time.Hour, ""},
-		{"", "", 0, "Period: required, or from and to, e.g. 24h"},
+		{"", "", 0, "The period is missing"},
 		{"soon", "", 0, "from soon: must be a time or how long ago, e.g. yesterday 8:00"},
 		{"2 h", "then", 0, "to then: must be a time or how long ago, e.g. yesterday 8:00"},
 		{"1 h", "2 h", 0, "from 1 h: must be before to 2 h, e.g. from 2h to 1h"},
@@ -69,7 +71,7 @@ func TestCare(t *testing.T) {
 	for named, want := range map[int]bool{0: false, 1: true, 2: true, 5: false} {
 		c := &config.Cluster{Cohorts: []config.Cohort{{ID: "ward-a", Patients: ward}}, Policy: []config.Rule{
 			{Querier: "dr-a", Statistics: []string{"mean"}, Cohorts: []string{"ward-a"}, Patients: ward[:named], MinCohort: 3}}}
-		if got := formOf(c, "dr-a").Care; (got != "") != want {
+		if got := formOf(c, "dr-a", noObstacles).Care; (got != "") != want {
 			t.Errorf("who may name %d of 5 reads %q", named, got)
 		}
 	}
@@ -105,10 +107,12 @@ func TestATypedPeriodIncludesItsLastMinutes(t *testing.T) {
 	}
 }
 
+func noObstacles(querier.Request, config.Rule) querier.Obstacles { return querier.Obstacles{} }
+
 // formFor returns the form of a querier who has one rule about a cohort of three.
 func formFor(grain config.Duration, statistics ...string) form {
 	rule := config.Rule{Querier: "dr-a", Statistics: statistics, Signals: []string{"rr", "hr"}, Cohorts: []string{"all"}, Grain: grain}
-	return formOf(&config.Cluster{Cohorts: []config.Cohort{{ID: "all", Patients: []string{"p-1", "p-2", "p-3"}}}, Policy: []config.Rule{rule}}, "dr-a")
+	return formOf(&config.Cluster{Cohorts: []config.Cohort{{ID: "all", Patients: []string{"p-1", "p-2", "p-3"}}}, Policy: []config.Rule{rule}}, "dr-a", noObstacles)
 }
 
 func TestTheFormNamesTheVariance(t *testing.T) {
@@ -128,11 +132,14 @@ func TestTheFormOffersWholeDaysToAQuerierWhoGetsNoOthers(t *testing.T) {
 	must.Equal(t, hasChoice(f.What, "profile"), true)
 }
 
-func TestWholeRecordingsArePreselectedOnlyOnceTheyHaveEnded(t *testing.T) {
-	rule := config.Rule{Querier: "res", Statistics: []string{"mean"}, Signals: []string{"rr"}, Cohorts: []string{"af"}, Purpose: "research"}
-	for isRecording, want := range map[bool]string{false: "whole", true: "24h"} {
-		f := formOf(&config.Cluster{Cohorts: []config.Cohort{{ID: "af"}}, Policy: []config.Rule{rule}}, "res")
-		f.selectChoices(nil, func(string) bool { return isRecording })
+func TestResearchIsOfferedWhatTheGatewaysSourcesAllow(t *testing.T) {
+	rule := config.Rule{Querier: "res", Statistics: []string{"variance", "profile"}, Signals: []string{"rr"}, Cohorts: []string{"af"}, Purpose: "research"}
+	for isLive, want := range map[bool]string{false: "whole", true: "24h"} {
+		f := formOf(&config.Cluster{Cohorts: []config.Cohort{{ID: "af"}}, Policy: []config.Rule{rule}}, "res", func(ask querier.Request, _ config.Rule) querier.Obstacles {
+			return querier.Obstacles{IsLive: isLive, DividesFiles: !isLive && ask.Spec.Statistic == stat.Profile}
+		})
+		f.selectChoices(nil)
+		must.Equal(t, []bool{hasChoice(f.Times, "whole"), hasChoice(f.What, "profile")}, []bool{!isLive, isLive})
 		must.Equal(t, f.Times[slices.IndexFunc(f.Times, func(c choice) bool { return c.Checked })].Value, want)
 	}
 }

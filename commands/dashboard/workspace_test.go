@@ -29,9 +29,9 @@ func TestNoCommandLine(t *testing.T) {
 	}{
 		{ask(query.Form{}), "Statistic: required, e.g. RR variance", "", ""},
 		{ask(query.Form{Statistic: "mean", Signal: "rr", Window: "24h", From: "1h"}), "24h and from, to: give the one or the others", "", ""},
-		{snap(time.Hour, 2*time.Hour), "lies in the future; try 24h", "", ""},
-		{snap(-5*time.Minute, 0), "ended at least 3m ago; try 1h", "", ""},
-		{snap(-500*24*time.Hour, 0), "499 days are too long, at most 455, e.g. 24h", "", ""},
+		{snap(time.Hour, 2*time.Hour), "lies in the future", "", "enter an earlier start"},
+		{snap(-5*time.Minute, 0), "no whole five minutes that can be queried yet", "", "enter an earlier start"},
+		{snap(-500*24*time.Hour, 0), "A query covers at most 455 days", "", "choose a shorter period"},
 		{failure.New(failure.LedgerUnavailable{Reachable: 1, Verifiers: 3, Quorum: 2}),
 			"The ledger is not available", "1 of 3 verifiers reachable, 2 must sign", "check on the Ward page which nodes are offline, then repeat the query"},
 		{errors.New("disk full"), "The query could not be run", "disk full", ""},

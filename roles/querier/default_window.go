@@ -40,28 +40,73 @@ func (q *Querier) completeWindow(ctx context.Context, ask Request) (Request, err
 	}
 	rec := new(record.Query)
 	_, _ = q.setSubject(rec, ask) // the request has got past its errors
-	if live := q.liveGateways(ctx, rec.Cohort); len(live) > 0 {
+	if live, _ := q.gatewaysBySource(q.serverDetails(ctx), rec.Cohort); len(live) > 0 {
 		return ask, failure.New(failure.WindowRequired{Live: live})
 	}
 	return ask, nil
 }
 
-// IsRecording reports whether a live patch records a member of a cohort, which then has no whole recordings.
-func (q *Querier) IsRecording(ctx context.Context, cohort string) bool {
-	q.refreshPolicy()
-	return len(q.liveGateways(ctx, cohort)) > 0
+// Obstacles is what rules out some queries of a cohort although a rule allows them.
+type Obstacles struct {
+	IsLive       bool // a gateway has live patches, so research needs a window
+	DividesFiles bool // the statistic's hours would divide files, which research needs whole
+	Isolated     int  // how many patients any window of up to a week that ends now would isolate
 }
 
-// liveGateways returns the gateways of a cohort that have a live patch, by their servers' status. Nothing is known of
-// one that is offline, but research has no result without it.
-func (q *Querier) liveGateways(ctx context.Context, cohort string) (ids []string) {
-	detail := q.serverDetails(ctx)
+// FindObstacles returns a function that gives the obstacles to a request under the rule that allows it.
+// That asks the servers at most once, and only about research.
+func (q *Querier) FindObstacles(ctx context.Context) func(Request, config.Rule) Obstacles {
+	q.refreshPolicy()
+	details := sync.OnceValue(func() map[string]string { return q.serverDetails(ctx) })
+	return func(ask Request, rule config.Rule) (o Obstacles) {
+		if ask.Cohort == "" {
+			return o
+		}
+		if rule.IsResearch() {
+			live, ofFiles := q.gatewaysBySource(details(), ask.Cohort)
+			o.IsLive, o.DividesFiles = len(live) > 0, len(ofFiles) > 0 && isHourly(ask.Spec.Statistic)
+		}
+		o.Isolated = q.countIsolated(ask.Cohort, rule.MinCohort)
+		return o
+	}
+}
+
+// countIsolated returns how many present members of a cohort the querier could never name, if they and
+// those of the last week are fewer than least, and she could name some others. Otherwise it returns 0.
+func (q *Querier) countIsolated(cohort string, least int) (n int) {
+	q.Ledger.View(func(s *fsm.State) {
+		named := s.NamedUntil(q.Signer.Path())
+		isNamed := func(p record.Pseudonym) bool { return named[p] > 0 }
+		recent := s.PatientsOf(&record.Query{Cohort: cohort, From: uint64(q.Now().Unix() - 7*day), To: record.Always})
+		if slices.ContainsFunc(recent, isNamed) && len(slices.DeleteFunc(recent, isNamed)) < least {
+			n = len(slices.DeleteFunc(presentMembers(s, cohort), isNamed))
+		}
+	})
+	return n
+}
+
+// gatewaysBySource returns the gateways of a cohort that have a live patch, and those that have only files,
+// by their servers' details. Nothing is known of one that is offline, but research has no result without it.
+func (q *Querier) gatewaysBySource(detail map[string]string, cohort string) (live, ofFiles []string) {
 	for _, patient := range q.membersOf(cohort) {
-		if g, ok := q.Cluster.GatewayOf(patient); ok && detail[wire.LivePrefix+g.ID] != "" {
-			ids = append(ids, g.ID)
+		switch g, ok := q.Cluster.GatewayOf(patient); {
+		case !ok:
+		case detail[wire.LivePrefix+g.ID] != "":
+			live = append(live, g.ID)
+		case detail[wire.ProtocolKnown+" "+g.ID] != "": // it is attached
+			ofFiles = append(ofFiles, g.ID)
 		}
 	}
-	return unique(ids)
+	return unique(live), unique(ofFiles)
+}
+
+// wholeWindow widens the window of a query for research to the one that has a study's whole recordings.
+func (q *Querier) wholeWindow(ctx context.Context, rec *record.Query) (w failure.WholeWindow) {
+	rule, _ := q.ruleOf(rec)
+	var study record.Span
+	q.Ledger.View(func(s *fsm.State) { study = studyWindow(q.Created, q.Now(), s.ProofsFrom(), rule.Grain) })
+	live, _ := q.gatewaysBySource(q.serverDetails(ctx), rec.Cohort)
+	return failure.WholeWindow{From: unixTime(min(study.From, rec.From)), To: unixTime(max(study.To, rec.To)), MustBeGiven: len(live) > 0}
 }
 
 // serverDetails joins the details in the status of the servers that answer.

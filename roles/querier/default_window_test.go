@@ -8,6 +8,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/roles/querier/explain"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
@@ -90,6 +91,66 @@ func TestADoctorNeedsAWindow(t *testing.T) {
 	_, err := q.Run(t.Context(), bare(stat.Mean, ""))
 	checkError(t, err, cli.Usage, "--window: required")
 	must.Equal(t, len(w.Taken), 0)
+}
+
+// withSources has the servers report all gateways as attached, and some as live.
+func (r *research) withSources(live ...string) {
+	detail := map[string]string{}
+	for _, g := range r.q.Cluster.Gateways {
+		detail[wire.ProtocolKnown+" "+g.ID] = "9"
+	}
+	for _, id := range live {
+		detail[wire.LivePrefix+id] = "true"
+	}
+	r.q.ServerDetail = func(context.Context, string) (map[string]string, error) { return detail, nil }
+}
+
+func TestOnlyAGatewayOfFilesRulesOutHoursForResearch(t *testing.T) {
+	r := newResearch(t, fsmtest.Options{}, researchRule)
+	r.CatchUp(t, r.q.Ledger)
+	find := func(s stat.Statistic) Obstacles {
+		return r.q.FindObstacles(t.Context())(bare(s, "study"), config.Rule{Purpose: purposeResearch})
+	}
+	must.Equal(t, find(stat.Profile), Obstacles{}) // nothing is known of the gateways
+	r.withSources("gw-1")
+	must.Equal(t, find(stat.Profile), Obstacles{IsLive: true, DividesFiles: true})
+	must.Equal(t, find(stat.Mean), Obstacles{IsLive: true})
+	r.withSources("gw-1", "gw-2", "gw-3")
+	must.Equal(t, find(stat.Profile), Obstacles{IsLive: true})
+}
+
+// TestAResearcherIsToldWhatTheGatewayDidAndWhatElseToQuery also checks that no advice is the refused query.
+func TestAResearcherIsToldWhatTheGatewayDidAndWhatElseToQuery(t *testing.T) {
+	const cuts, awaits = "gw-1 has a recording that the window cuts", "gw-1 is still importing, proving or awaiting a recording"
+	for _, tt := range []struct {
+		outcome         record.AnswerOutcome
+		isLive, isWhole bool
+		what, next      string
+	}{
+		{record.DeclinedWindow, false, false, cuts, "query the whole recordings"},
+		{record.DeclinedWindow, false, true, cuts, "ask its hospital for the dates"},
+		{record.DeclinedWindow, true, false, cuts, "enter the period from Wed 11 Nov, "},
+		{record.DeclinedImporting, false, true, awaits, "counts from Wed 18 Nov, 12:03 on"},
+		{record.DeclinedImporting, true, false, awaits, " to Wed 18 Nov, 12:00"},
+		{record.DeclinedPolicy, false, true, "gw-1 has declined", "ask the gateway's operator"},
+		{record.DeclinedBudget, false, true, "queried too often today", "after midnight"},
+	} {
+		r, ask := newResearch(t, fsmtest.Options{}, researchRule), bare(stat.Mean, "study")
+		if !tt.isWhole {
+			ask = r.request(stat.Mean, "study", 1)
+		}
+		if tt.isLive {
+			r.withSources("gw-2")
+		}
+		r.q.Flags, r.answer = nil, func(id record.Hash, answers map[string]*record.Answer) {
+			answers[gw1] = &record.Answer{QueryID: id, HomeServer: answers[gw1].HomeServer, Outcome: tt.outcome}
+		}
+		_, err := r.run(t, ask)
+		page := explain.Page(err)
+		must.Contains(t, page.What, tt.what)
+		must.Contains(t, page.Next, tt.next)
+		must.ContainsIf(t, nextOf(err), "query a window that has the whole recordings: ", tt.isLive)
+	}
 }
 
 func TestLivePatientsNeedAWindow(t *testing.T) {

@@ -56,6 +56,10 @@ func (q *Querier) noResultError(ctx context.Context, query *fsm.Query) error {
 		k.Excluded = query.Excluded()
 	}
 	k.Flags, k.Ready, k.Repeats = q.flagsOf(query.Record), q.nextWindowEnd(query.Record), q.repeatedResult(query.Record)
+	isAboutWindow := record.AnyDeclined(k.Excluded, record.DeclinedWindow) || record.AnyDeclined(k.Excluded, record.DeclinedImporting)
+	if isAboutWindow && failure.RequiresAll(query.Record) {
+		k.Whole = q.wholeWindow(ctx, query.Record)
+	}
 	switch query.Outcome {
 	case record.OutcomeCohortTooSmall:
 		k.OwnMinimum, k.Cell = q.ownMinimumOf(query), q.smallCell(query.Record, query.IncludedPatients(), query.Apart)

@@ -260,7 +260,11 @@ func TestResearchAdvisesNoMinimumWhileAGatewayIsAwaited(t *testing.T) {
 			r.q.Flags, r.answer = tt.flags, func(id record.Hash, answers map[string]*record.Answer) {
 				answers[gw1] = &record.Answer{QueryID: id, HomeServer: answers[gw1].HomeServer, Outcome: tt.outcome}
 			}
-			_, err := r.run(t, bare(s, "study"))
+			ask := bare(s, "study")
+			if len(tt.flags) > 1 {
+				ask = r.request(s, "study", 1)
+			}
+			_, err := r.run(t, ask)
 			checkError(t, err, tt.code, tt.want, "nothing was used up")
 			must.Lacks(t, nextOf(err), "--min-cohort")
 		}

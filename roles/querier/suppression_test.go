@@ -85,4 +85,8 @@ func TestTooFewOthers(t *testing.T) {
 	err = q.planError(t.Context(), w.L.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Text: "refused by policy P3: "})
 	checkError(t, err, cli.Refused, "cause: P3") // by a verifier that gives no reason
 	onPage(t, q.planError(t.Context(), w.L.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P3", Text: "über"}), "Über")
+	err = q.planError(t.Context(), w.L.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P3",
+		Text: "the result would isolate the 9 patients that the querier may not query by name: query the others by name"})
+	onPage(t, err, "The result would isolate the 9 patients whom you may not query by name")
+	must.Contains(t, explain.Page(err).Next, "your own patients")
 }

@@ -34,7 +34,7 @@ func aboutPolicy(kind failure.Kind, _ error) wording {
 		return policyRefusal(k)
 	case failure.TooFewOthers:
 		w := policyRefusal(failure.PolicyRefusal{Refusal: k.Refusal})
-		cause, next, hasAdvice := strings.Cut(k.Reason, ": ") // the verifier's text suits the dashboard
+		cause, next, hasAdvice := strings.Cut(toQuerier.Replace(k.Reason), ": ")
 		w.page.What, w.page.Cause = cmp.Or(report.Capitalise(cause), w.page.What), ""
 		if hasAdvice {
 			return w.advising(next)
@@ -50,6 +50,12 @@ func aboutPolicy(kind failure.Kind, _ error) wording {
 	}
 	return aboutTrendRules(kind)
 }
+
+// toQuerier addresses the verifiers' refusal of a cohort with few unnamed patients to the querier.
+var toQuerier = strings.NewReplacer(
+	"that the querier may not query by name", "whom you may not query by name",
+	"query the others by name", "query your own patients by name, or a cohort with more patients of other doctors",
+)
 
 // aboutTrendRules words the trends that no single rule allows. It returns the zero value for other kinds.
 func aboutTrendRules(kind failure.Kind) wording {
@@ -130,7 +136,7 @@ func policyRefusal(k failure.PolicyRefusal) wording {
 		fallthrough
 	case k.Rule == "P0", k.Rule == "P9":
 		cause, _, _ := strings.Cut(k.Reason, " (statnet")
-		w.page.Cause = report.Capitalise(cause)
+		w.page.Cause = report.Capitalise(toQuerier.Replace(cause))
 	case !isKnown: // a newer verifier knows more rules
 		w.terminal.Next = suggest(k.Allowed)
 		w.page = Text{What: "The policy refuses this query", Cause: w.terminal.Cause, Next: askForPermission}

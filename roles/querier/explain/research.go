@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -82,6 +83,7 @@ func tooFewCounted(k failure.TooFewCounted) wording {
 	return wording{Text{Cause: cause + nothingUsedUp, Next: next}, page}
 }
 
+// incomplete words a query that lacks the answers of some gateways. Both texts say what each of them did.
 func incomplete(k failure.NoResult, awaited []string) wording {
 	var states []string
 	isUncommitted := false
@@ -91,45 +93,77 @@ func incomplete(k failure.NoResult, awaited []string) wording {
 		states = append(states, strings.TrimPrefix(path, record.RoleGateway+"/")+" "+describeAwaited(a))
 	}
 	cause := "the result needs all of every gateway's recordings, but " + report.ListNames(states)
-	cause = strings.Join(slices.Concat([]string{cause}, report.DescribeParts(k.Missing), k.CatchingUp), "; ")
+	whole := strings.Join(slices.Concat([]string{cause}, report.DescribeParts(k.Missing), k.CatchingUp), "; ")
 	w := wording{
-		terminal: Text{Cause: cause + nothingUsedUp, Next: "repeat the query when statnet status shows that every gateway is online and has caught up"},
-		page:     Text{What: "A gateway has not answered for all of this time", Next: checkWardPage},
+		terminal: Text{Cause: whole + nothingUsedUp, Next: "repeat the query when statnet status shows that every gateway is online and has caught up"},
+		page:     Text{What: report.Capitalise(cause), Next: checkWardPage},
 	}
 	switch {
 	case record.AnyDeclined(k.Excluded, record.DeclinedWindow):
-		w.terminal.Next, w.page = adviseOnShortWindow(k), Text{What: "This time lacks a part of the recordings", Next: "query the whole recordings"}
+		return w.advisingOnShortWindow(k)
 	case slices.ContainsFunc(k.Missing, func(m report.MissingPart) bool { return m.Unprovable }):
 		return w.advising("waiting does not help: query a window without the time that cannot be committed")
 	case record.AnyDeclined(k.Excluded, record.DeclinedBudget):
 		return w.advising("repeat the query after midnight UTC, or ask an operator for a higher budget in the policy")
 	case record.AnyDeclined(k.Excluded, record.DeclinedPolicy) && k.Query.Profile():
+		w.page.What = hoursDivide
 		return w.advising("a profile for research would divide the recordings, so query another statistic")
 	case record.AnyDeclined(k.Excluded, record.DeclinedPolicy):
-		w.terminal.Next = "the gateway's log says why it has declined; if an identical query is still open, repeat this one when that has ended"
+		const ifOpen = "; if an identical query is still open, repeat this one when that has ended"
+		w.terminal.Next, w.page.Next = "the gateway's log says why it has declined"+ifOpen, "ask the gateway's operator why it has declined"+ifOpen
 		if k.Repeats != nil {
 			w.terminal.Next += fmt.Sprintf("; if a recording was replaced or lost since %s, or statnet 0.11 released that, %s%s", k.Repeats.Whose, otherPatients, orOpen(k.Repeats))
 		}
 	case record.AnyDeclined(k.Excluded, record.DeclinedImporting):
-		w.terminal.Next += "; a recording that has only just ended counts from " + report.FormatDayTime(k.Ready) + " on, and one that has not ended counts later"
+		later := fmt.Sprintf("; a recording that has only just ended counts from %s on, and one that has not ended counts later", report.FormatDayTime(k.Ready))
+		typed, clicked := wholeQuery(k, k.Ready.Truncate(time.Hour))
+		w.terminal.Next += later
+		if hasWindow(k.Flags) {
+			w.terminal.Next += "; then " + typed
+		}
+		w.page.Next = "wait" + later + "; then " + clicked
 	case isUncommitted:
-		w.terminal.Next += "; if the time is then still not committed, an import has failed: the gateway's operator repairs the file and imports it again, or ends the stay"
+		const ifFailed = "; if the time is then still not committed, an import has failed: the gateway's operator repairs the file and imports it again, or ends the stay"
+		w.terminal.Next += ifFailed
+		w.page.Next = "repeat the query when the gateway has caught up, which an operator can see" + ifFailed
 	}
 	return w
 }
 
-// adviseOnShortWindow is the advice about a gateway that has a member's file outside the window.
-func adviseOnShortWindow(k failure.NoResult) string {
-	switch {
-	case k.Query.Record.Statistic == string(stat.Series):
-		return "a series for research would divide the recordings, so query another statistic"
-	case hasWindow(k.Flags):
-		return "leave out the window, to get the whole recordings: " + queryCommand(withoutWindow(k.Flags))
-	case k.Repeats != nil:
-		return fmt.Sprintf("this is the window of %s, and without proofs a cohort that shares patients with it can have no other; %s", k.Repeats.Whose, otherPatients)
+const hoursDivide = "A result for research needs every file whole, and hours would divide them"
+
+// wholeQuery returns the advice, for the terminal and the dashboard, to query the whole recordings up to a time.
+func wholeQuery(k failure.NoResult, to time.Time) (typed, clicked string) {
+	if !k.Whole.MustBeGiven {
+		return "leave out the window, to get the whole recordings: " + queryCommand(withoutWindow(k.Flags)), "query the whole recordings"
 	}
-	return fmt.Sprintf("query again from %s on; if that is refused too, a recording has kept a date outside the study's window, "+
-		"so ask its hospital for the dates, and give --from and --to", report.FormatDayTime(k.Ready))
+	return "query a window that has the whole recordings: " + queryCommand(slices.Concat(withoutWindow(k.Flags), failure.WindowFlags(k.Whole.From, to))),
+		fmt.Sprintf("enter the period from %s to %s", report.FormatDayTime(k.Whole.From), report.FormatDayTime(to))
+}
+
+// advisingOnShortWindow adds the advice about a gateway that has a member's file outside the window. It never
+// advises the query that has just been declined.
+func (w wording) advisingOnShortWindow(k failure.NoResult) wording {
+	rec := k.Query.Record
+	beginsEarly := !k.Whole.From.Before(timeOf(rec.From))
+	isWhole := !hasWindow(k.Flags) || beginsEarly && !k.Whole.To.After(timeOf(rec.To))
+	switch {
+	case rec.Statistic == string(stat.Series):
+		w.page.What = hoursDivide
+		return w.advising("a series for research would divide the recordings, so query another statistic")
+	case k.Repeats != nil && (isWhole || beginsEarly):
+		return w.advising(fmt.Sprintf("this is the window of %s, and without proofs a cohort that shares patients with it can have no other; %s", k.Repeats.Whose, otherPatients))
+	case !isWhole:
+		w.terminal.Next, w.page.Next = wholeQuery(k, k.Whole.To)
+		return w
+	}
+	const ownDates = "a recording has kept a date outside the study's window, so ask its hospital for the dates, and "
+	again := fmt.Sprintf("query again from %s on; if that is refused too, ", report.FormatDayTime(k.Ready))
+	if k.Whole.MustBeGiven { // a later query of the same window would change nothing
+		again = ""
+	}
+	w.terminal.Next, w.page.Next = again+ownDates+"give --from and --to", again+ownDates+"enter a period that has them"
+	return w
 }
 
 // describeAwaited says why a gateway's answer is not enough, or returns "" if it is. a may be nil.
@@ -145,6 +179,10 @@ func describeAwaited(a *fsm.Answer) string {
 		return "is still importing, proving or awaiting a recording"
 	case a.Reason == record.DeclinedWindow.Exclusion():
 		return "has a recording that the window cuts or lacks"
+	case a.Reason == record.DeclinedPolicy.Exclusion():
+		return "has declined the query"
+	case a.Reason == record.DeclinedBudget.Exclusion():
+		return absences[a.Reason]
 	}
 	return fmt.Sprintf("was excluded (%s)", a.Reason)
 }

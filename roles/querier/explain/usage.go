@@ -58,6 +58,12 @@ func usage(format string, args ...any) wording {
 	return wording{terminal, Text{What: fmt.Sprintf(format, args...)}}
 }
 
+// onPage replaces the dashboard's text of a usage error, whose example would be a flag's value.
+func (w wording) onPage(what, next string) wording {
+	w.page = Text{What: what, Next: next}
+	return w
+}
+
 // because replaces the cause in the terminal's text of a usage error.
 func (w wording) because(cause string) wording {
 	w.terminal.Cause = cause

@@ -39,8 +39,15 @@ type NoResult struct {
 	Repeats           *UsedUp              // an earlier result that has the same window and some of the patients; may be nil
 	Cell              *UsedUp              // what rules out a result of the patients who have answered; may be nil
 	Ready             time.Time            // from when a window for research can end later
+	Whole             WholeWindow          // set if a gateway has declined the window of a query for research, or needs more time
 	Flags             Flags
 	Verifiers, Quorum int
+}
+
+// WholeWindow is the widest window that a study's recordings can need so far.
+type WholeWindow struct {
+	From, To    time.Time
+	MustBeGiven bool // a gateway has live patches, so a query cannot omit its window
 }
 
 // Class depends on the query's outcome, unless a gateway has refused its window.
