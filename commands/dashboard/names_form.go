@@ -150,7 +150,7 @@ func (s *server) storeName(w http.ResponseWriter, r *http.Request) {
 		refuse(http.StatusUnprocessableEntity, fmt.Sprintf("Shorten each field to %d characters.", maxField))
 		return
 	case !isDeletion && typed.HasImpossibleBirth(time.Now()):
-		refuse(http.StatusUnprocessableEntity, "The date of birth is no day of the last 120 years. Write it as in 1950-03-12.")
+		refuse(http.StatusUnprocessableEntity, "The date of birth cannot be read as a date of the last 120 years. Write it as in 1950-03-12, or leave it empty.")
 		return
 	case r.PostFormValue("revision") != f.Revision():
 		refuse(http.StatusConflict, "This patient’s details have changed since you opened the page. Compare them with yours, and press the button again.")

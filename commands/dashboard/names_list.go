@@ -97,7 +97,7 @@ func (d *workspace) checkNames(files names.Files, present []string) (faults []st
 			faults = append(faults, id+" and "+other+" have the same name and date of birth. One of the two is wrong: compare both with their slips.")
 		}
 		if known[id].HasImpossibleBirth(time.Now()) {
-			faults = append(faults, "The date of birth of "+id+" is no day of the last 120 years.")
+			faults = append(faults, "The date of birth of "+id+" cannot be read as a date of the last 120 years, so the other pages omit it.")
 		}
 	}
 	return faults

@@ -22,7 +22,7 @@ func TestTheNamesPageReportsWhatIsMistypedOrOverruled(t *testing.T) {
 		for lines, want := range map[string]string{
 			"p-002,Keller,\n":           "names.csv has p-002, but this page has no such patient",
 			"p-0003,huber,12.03.1950\n": "p-0001 and p-0003 have the same name and date of birth",
-			"p-0002,Frei,2950-13-45\n":  "The date of birth of p-0002 is no day",
+			"p-0002,Frei,2950-13-45\n":  "The date of birth of p-0002 cannot be read",
 		} {
 			wantAll(t, save(lines), want)
 		}

@@ -57,11 +57,13 @@ func parseBirthDates(text string) (dates []time.Time) {
 // maxAge bounds the age that a date of birth can give, in years.
 const maxAge = 120
 
-// HasImpossibleBirth reports whether a date of birth is given, and is neither a day nor a year of the last 120 years.
+// HasImpossibleBirth reports whether a date of birth is given, and is no day, month or year of the last 120 years.
 func (p Person) HasImpossibleBirth(now time.Time) bool {
 	dates := parseBirthDates(p.Born)
-	if year, err := time.Parse("2006", p.Born); err == nil {
-		dates = append(dates, year)
+	for _, layout := range []string{"2006", "Jan 2006", "1 2006", "1.2006", "2006 1"} {
+		if start, err := time.Parse(layout, normaliseDate(p.Born)); err == nil {
+			dates = append(dates, start)
+		}
 	}
 	isPossible := func(born time.Time) bool { return born.Before(now) && born.AddDate(maxAge, 0, 0).After(now) }
 	return p.Born != "" && !slices.ContainsFunc(dates, isPossible)
@@ -78,8 +80,9 @@ func (p Person) IsNamesakeOf(other Person) bool {
 }
 
 // Age returns the age if all ways to read the date of birth agree, and otherwise the date as written.
+// It returns "" for an impossible date.
 func (p Person) Age(now time.Time) string {
-	if p.Born == "" {
+	if p.Born == "" || p.HasImpossibleBirth(now) {
 		return ""
 	}
 	ages := map[int]bool{}

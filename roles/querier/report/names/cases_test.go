@@ -65,7 +65,7 @@ func TestSpreadsheetDatesGiveAnAge(t *testing.T) {
 			t.Errorf("born %q: %q and then %q, want 84 y and 85 y", born, before, on)
 		}
 	}
-	for born, want := range map[string]string{"3. März 1950": "76 y", "1-12-1950": "75 y", "1/12/1950": "born 1/12/1950", "1941": "born 1941", "99999": "born 99999"} {
+	for born, want := range map[string]string{"3. März 1950": "76 y", "1-12-1950": "75 y", "1/12/1950": "born 1/12/1950", "1941": "born 1941", "99999": ""} {
 		if got := (Person{Born: born}).Age(birthday); got != want {
 			t.Errorf("born %q: %q, want %q", born, got, want)
 		}
