@@ -110,31 +110,69 @@ async function renew() {
 const notes = document.getElementById("notes");
 const typedNotes = () => [...document.querySelectorAll("textarea[form=notes]")].filter(field => field.value !== field.defaultValue);
 const notesToSend = () => new URLSearchParams([notes.elements.seen, ...typedNotes()].map(field => [field.name, field.value]));
-// saveAndClick stores the notes, renews the parts of the page that show them, and then clicks a control.
-async function saveAndClick(control) {
-  const fields = typedNotes();
-  document.body.inert = true;
-  const answer = await fetchPage(notes.action, { method: "POST", body: notesToSend() });
-  document.body.inert = false;
-  if (!answer?.ok) return alert("Your note could not be saved, so this page stays open. Copy the note before you leave.");
-  for (const field of fields) field.defaultValue = field.value;
-  const now = new DOMParser().parseFromString(answer.html, "text/html");
+// showSaved renews the parts of the page that show notes, from the dashboard's answer to those that were sent.
+function showSaved(html) {
+  for (const field of typedNotes()) field.defaultValue = field.value;
+  const now = new DOMParser().parseFromString(html, "text/html");
   if (now.querySelector("[name=seen]")?.value !== notes.elements.seen.value) return location.reload(); // a newer result has arrived
   for (const part of now.querySelectorAll("[data-noted]")) document.querySelector(`[data-noted="${part.dataset.noted}"]`)?.replaceWith(part);
-  control.click();
+  return true;
 }
+// post sends a request to the form's address. Nothing can be typed until it is answered.
+async function post(options) {
+  document.body.inert = true;
+  const answer = await fetchPage(notes.action, { method: "POST", ...options });
+  document.body.inert = false;
+  return answer;
+}
+async function save() {
+  const answer = await post({ body: notesToSend() });
+  return answer?.ok && showSaved(answer.html);
+}
+const warnUnsaved = () => alert("Your note could not be saved, so this page stays open. Copy the note before you leave.");
 if (notes) {
   let isSent = false;
-  notes.addEventListener("submit", () => { isSent = true; });
+  const isUnsaved = () => !isSent && typedNotes().length > 0;
+  // The answer to a form replaces the page, so an empty request first tests whether the session lasts.
+  notes.addEventListener("submit", async event => {
+    if (!isUnsaved()) return;
+    event.preventDefault();
+    isSent = (await post({ redirect: "manual" }))?.type === "opaqueredirect";
+    if (isSent) notes.requestSubmit(event.submitter);
+    else warnUnsaved();
+  });
   addEventListener("input", () => { isSent = false; });
-  addEventListener("pagehide", () => { if (!isSent && typedNotes().length) navigator.sendBeacon(notes.action, notesToSend()); });
-  addEventListener("click", event => {
+  // No page can await an answer while it is left, so the browser asks first. The browser's storage would keep a draft on disk.
+  addEventListener("beforeunload", event => {
+    if (!isUnsaved()) return;
+    event.preventDefault();
+    save();
+  });
+  addEventListener("pagehide", () => { if (isUnsaved()) navigator.sendBeacon(notes.action, notesToSend()); });
+  if (performance.getEntriesByType("navigation")[0]?.type === "reload") save(); // this page may have overtaken the notes of the last
+  // The browser prints as soon as this handler returns, so its request is synchronous.
+  addEventListener("beforeprint", () => {
+    let isCurrent = !typedNotes().length;
+    try {
+      if (isCurrent) return;
+      const request = new XMLHttpRequest();
+      request.open("POST", notes.action, false);
+      request.send(notesToSend());
+      isCurrent = request.status === 200 && showSaved(request.responseText);
+    } catch {
+      // The dashboard has stopped.
+    } finally {
+      document.body.classList.toggle("unsaved", !isCurrent);
+    }
+  });
+  addEventListener("click", async event => {
     const control = event.target.closest("a[href]:not([href^='#']), #print");
     const opensAnotherTab = event.ctrlKey || event.metaKey || event.shiftKey;
     if (!control || opensAnotherTab || !typedNotes().length) return;
     event.preventDefault();
     event.stopPropagation();
-    saveAndClick(control);
+    if (await save()) control.click();
+    else if (typedNotes().length) warnUnsaved();
   }, { capture: true });
 }
 function follow() {

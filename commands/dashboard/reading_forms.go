@@ -34,8 +34,8 @@ func (p patient) form(action url.URL, s subject, pane int) readingForm {
 	return f
 }
 
-// NoteField returns the name of the field for the note.
-func (f readingForm) NoteField() string { return noteField(f.Finding, f.Key, f.Note()) }
+// NoteField returns the name of the field for a note.
+func (f readingForm) NoteField(note string) string { return noteField(f.Finding, f.Key, note) }
 
 // button is one verdict that a doctor can give. Pressing it again withdraws the verdict.
 type button struct {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"statnet/roles/querier/report"
 )
@@ -18,7 +19,7 @@ import (
 // every note. The address to which a button sends that form names the button's subject.
 
 // noteField returns the name of a note's field. It has a checksum of the note that the page shows,
-// so that a field which the doctor has not touched never overwrites a note from another tab.
+// so that a field replaces only that note, and never one from another tab.
 func noteField(finding, key, shown string) string {
 	shown, _ = cleanNote(shown)
 	return fmt.Sprintf("note.%s.%s.%x", finding, key, crc32.ChecksumIEEE([]byte(shown)))
@@ -28,6 +29,7 @@ func noteField(finding, key, shown string) string {
 type edit struct {
 	finding, key  string
 	verdict, note *string
+	field         string // from which note comes; "" stands for the subject's own field
 }
 
 // editsOf returns the changed notes of a request and its verdict. The edits of a kind's events
@@ -43,10 +45,10 @@ func editsOf(r *http.Request) (edits []edit) {
 		case field == "note":
 			pressed.note = &note
 		case len(parts) != 4, field == noteField(parts[1], parts[2], note):
-		case parts[1] == pressed.finding && parts[2] == pressed.key:
-			pressed.note = &note
+		case pressed.note == nil && parts[1] == pressed.finding && parts[2] == pressed.key:
+			pressed.note, pressed.field = &note, field
 		default:
-			edits = append(edits, edit{finding: parts[1], key: parts[2], note: &note})
+			edits = append(edits, edit{finding: parts[1], key: parts[2], note: &note, field: field})
 		}
 	}
 	if pressed.verdict != nil || pressed.note != nil {
@@ -122,23 +124,67 @@ func (s *server) storeEdits(w http.ResponseWriter, r *http.Request, edits []edit
 
 // applyEdits returns the readings that edits of the patient's subjects make, newest first.
 func (p patient) applyEdits(edits []edit, reader string) (out []reading) {
-	for _, e := range edits {
-		what, _ := p.findSubject(e.finding, e.key)
+	before := p
+	read := func(what subject, verdict *string, note, replaces string) {
 		parts := []subject{what}
-		if e.verdict == nil {
+		if verdict == nil {
 			parts = what.splitByVerdict()
 		}
 		for _, part := range parts {
-			verdict, note := *cmp.Or(e.verdict, new(part.Verdict())), *cmp.Or(e.note, new(part.Note()))
-			if !part.has(verdict, note) {
-				read := part.newReading(p.Patient, reader, verdict, note)
-				out, p.History = slices.Insert(out, 0, read), slices.Concat([]*reading{&read}, p.History)
+			if verdict := *cmp.Or(verdict, new(part.Verdict())); replaces != "" || !part.has(verdict, note) {
+				r := part.newReading(p.Patient, reader, verdict, note)
+				r.Replaces = &replaces
+				out, p.History = slices.Insert(out, 0, r), slices.Concat([]*reading{&r}, p.History)
 			}
 		}
 		p.Found = nil
 		p.reviewEvents()
 	}
+	for _, e := range edits {
+		shown, _ := before.findSubject(e.finding, e.key)
+		what, _ := p.findSubject(e.finding, e.key)
+		note, replaces := what.Note(), ""
+		switch other, text := p.subjectOfNote(what, e.field); {
+		case e.note == nil:
+		case e.field == "", e.field == noteField(e.finding, e.key, shown.Note()):
+			if *e.note == "" || *e.note != note && !p.borrowsNote(what) {
+				replaces = note
+			}
+			note = *e.note
+		case text != "":
+			read(other, nil, *e.note, text)
+			what, _ = p.findSubject(e.finding, e.key)
+			note = what.Note()
+		case *e.note != "": // another tab has changed the field's note, which stays beside this one
+			note = *e.note
+		}
+		if e.verdict != nil || replaces != "" || note != what.Note() {
+			read(what, e.verdict, note, replaces)
+		}
+	}
 	return out
+}
+
+// subjectOfNote returns the note of a field, and what the reader saw of the subject when she wrote it.
+// The note is "" if it is no longer in force.
+func (p patient) subjectOfNote(s subject, field string) (seen subject, note string) {
+	seen = subject{found: s.found, Key: s.Key}
+	for _, n := range s.notes() {
+		isListed := func(v review) bool { return v.Event == n.seen }
+		if field == noteField(findingKey(s.Topic), s.Key, n.Note) && !slices.ContainsFunc(seen.Targets, isListed) {
+			seen.Targets, note = append(seen.Targets, reviewOf(n.seen, p.History)), n.Note
+		}
+	}
+	return seen, note
+}
+
+// borrowsNote reports whether the page is that of an hour, and the subject's field shows the note of a
+// longer episode. A note on the hour does not replace that one.
+func (p patient) borrowsNote(s subject) bool {
+	own, window := s.Note(), p.To.Sub(p.From)
+	return window <= time.Hour && slices.ContainsFunc(s.notes(), func(n eventNote) bool {
+		return n.Note == own && (n.seen.From.Before(p.From) || n.seen.To.After(p.To))
+	})
 }
 
 // addressOfForm returns the address of the part of a patient's page from which its form was sent,

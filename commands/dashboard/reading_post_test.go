@@ -261,17 +261,94 @@ func TestTheTimeThatWasAskedForStaysOnThePage(t *testing.T) {
 	})
 }
 
-func TestNotesOnHoursOfAnEpisodeArePrintedUntilAllOfItIsRead(t *testing.T) {
+// rewrite types over a note in the first field that shows it.
+func (p *openPage) rewrite(shown, note string) *openPage {
+	p.Helper()
+	for n := range p.root.Descendants() {
+		if n.Data == "textarea" && textWithout(n, "") == shown {
+			p.typed[n] = note
+			return p
+		}
+	}
+	p.Fatalf("no field has %q:\n%s", shown, p.onScreen())
+	return nil
+}
+
+const slow = "Bradycardia"
+
+// withHoursOfAnEpisode runs a test on a day with a long bradycardia, and on the addresses of two hours of it.
+func withHoursOfAnEpisode(t *testing.T, test func(t *testing.T, b *browser, day, early, late string)) {
+	t.Helper()
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
-		keepEpisodes(t, s, episode{event.Bradycardia, -6 * time.Hour, 4 * time.Hour, 35})
-		for ago, note := range map[time.Duration]string{5 * time.Hour: "dizzy", 3 * time.Hour: "fell"} {
-			from := eightOClock.Add(-ago)
-			hour := []stat.Event{{Kind: event.Bradycardia, From: from, To: from.Add(time.Hour), BeganEarlier: true, HeartRate: 35}}
-			must.OK(t, s.workspace.readings.add(reading{Patient: "p-0001", Finding: "slow", Note: note, Events: hour, Times: epochsOf(hour...), Single: true}))
+		long := episode{event.Bradycardia, -7 * time.Hour, 6 * time.Hour, 35}
+		hour := func(ago time.Duration) string {
+			from, to := eightOClock.Add(-ago-time.Hour), eightOClock.Add(-ago)
+			id, err := courses.KeepWindow(s.workspace.querier.Dir, to, from, to, []stat.PatientCourse{dayWith(eightOClock, long).Window("p-0001", from, to)})
+			must.OK(t, err)
+			return first + "?of=" + id
 		}
-		page := b.openPage(first)
-		must.Contains(t, page.onPaper(), "dizzy", "fell")
-		wantNone(t, page.write("Bradycardia", "").click("Bradycardia", confirmed).onPaper(), "dizzy", "“fell")
+		test(t, b, first+"?of="+keepEpisodes(t, s, long), hour(5*time.Hour), hour(3*time.Hour))
+	})
+}
+
+func TestANoteOnAnHourOutlastsTheReadingOfItsEpisode(t *testing.T) {
+	withHoursOfAnEpisode(t, func(t *testing.T, b *browser, day, early, late string) {
+		b.openPage(early).write(slow, "first fall").click(slow, "Save note")
+		b.openPage(day).write(slow, "beta blocker").click(slow, confirmed)
+		b.openPage(late).write(slow, "second fall").click(slow, "Save note")
+		page := b.openPage(day).write(slow, "stop bisoprolol").click(slow, cannotTell)
+		must.Contains(t, page.onPaper(), "first fall", "second fall", "stop bisoprolol")
+		wantNone(t, page.onPaper(), "beta blocker", "dr-a confirmed")
+		must.Equal(t, []string{b.openPage(early).noteOf(slow), b.openPage(late).noteOf(slow)}, []string{"first fall", "second fall"})
+
+		page = page.rewrite("first fall", "").rewrite("second fall", "a faint").click(slow, "Save note")
+		must.Contains(t, page.onPaper(), "a faint", "Bradycardia: cannot tell")
+		must.Equal(t, []string{page.noteOf(slow), b.openPage(late).noteOf(slow)}, []string{"stop bisoprolol", "a faint"})
+		for _, address := range []string{day, early, late} {
+			wantNone(t, b.openPage(address).onPaper(), "first fall", "second fall")
+		}
+	})
+}
+
+func TestANoteThatAVerdictRepeatsIsClearedOnEitherPage(t *testing.T) {
+	for _, isOnTheHour := range []bool{false, true} {
+		withHoursOfAnEpisode(t, func(t *testing.T, b *browser, day, early, _ string) {
+			b.openPage(day).write(slow, "Mrs Other").click(slow, confirmed)
+			must.Contains(t, b.openPage(early).click(slow, cannotTell).onPaper(), "Mrs Other")
+			page := b.openPage(day)
+			if isOnTheHour {
+				page = b.openPage(early)
+			}
+			page.write(slow, "").click(slow, "Save note")
+			wantNone(t, b.openPage(day).onPaper()+b.openPage(early).onPaper(), "Mrs Other")
+		})
+	}
+}
+
+func TestANoteFromASecondTabReplacesNoNoteThatItHasNotShown(t *testing.T) {
+	for _, label := range []string{theVT, allPauses} {
+		withVTAndPauses(t, func(t *testing.T, w *answeringWard) {
+			one := w.openPage(first).write(label, "draft").click(label, "Save note")
+			two, three := w.openPage(first), w.openPage(first)
+			one.write(label, "tab one").click(label, "Save note")
+			two.write(label, "tab two").click(label, "Save note")
+			page := three.write(label, "").click(label, "Save note")
+			must.Contains(t, page.onPaper(), "tab one", "tab two")
+			wantNone(t, page.onPaper(), "draft")
+
+			page = page.write(label, "").click(label, "Save note")
+			must.Equal(t, page.noteOf(label), "tab one")
+			wantNone(t, page.onPaper(), "tab two")
+			wantNone(t, page.write(label, "").click(label, "Save note").onPaper(), "tab one", "tab two")
+		})
+	}
+}
+
+func TestAnEndedSessionRepeatsTheNotes(t *testing.T) {
+	withVTAndPauses(t, func(t *testing.T, w *answeringWard) {
+		page := w.openPage(first).write(theVT, "call the ward")
+		page.cookies = nil
+		must.Contains(t, page.click(theVT, confirmed).onScreen(), "not signed in", "not stored: “call the ward”")
 	})
 }

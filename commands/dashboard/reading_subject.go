@@ -82,14 +82,38 @@ func (s subject) splitByVerdict() (parts []subject) {
 	return parts
 }
 
-// Note returns the note that a new reading starts from: the last one of the most urgent target that has one.
+// Note returns the note that a new reading starts from: that of the most urgent target that has one.
 func (s subject) Note() string {
 	for _, v := range s.Targets {
-		if r := v.last(); r != nil && r.Note != "" {
-			return r.Note
+		if note := v.note(); note != "" {
+			return note
 		}
 	}
 	return ""
+}
+
+// notes returns all notes on the targets that are in force.
+func (s subject) notes() (all []eventNote) {
+	for _, v := range s.Targets {
+		all = append(all, v.Notes...)
+	}
+	return all
+}
+
+// OtherNotes returns the notes in force beside [subject.Note], such as those on an hour of an episode.
+func (s subject) OtherNotes() []eventNote {
+	own := s.Note()
+	return slices.DeleteFunc(distinctNotes(s.notes()), func(n eventNote) bool { return n.Note == own })
+}
+
+// distinctNotes returns the first note with each text, because a verdict repeats the note of its form.
+func distinctNotes(all []eventNote) (out []eventNote) {
+	for _, n := range all {
+		if !slices.ContainsFunc(out, func(o eventNote) bool { return o.Note == n.Note }) {
+			out = append(out, n)
+		}
+	}
+	return out
 }
 
 // has reports whether a verdict and a note are already in force for all targets.
@@ -98,7 +122,7 @@ func (s subject) has(verdict, note string) bool {
 		if v.Current == nil {
 			return verdict != "" || note != "" || len(v.History) > 0
 		}
-		return v.Current.Verdict != verdict || v.Current.Note != note
+		return v.Current.Verdict != verdict || v.note() != note
 	})
 }
 

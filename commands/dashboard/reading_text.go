@@ -37,17 +37,19 @@ func (r *reading) When() string { return cli.FormatClock(r.Read.Local(), "2 Jan 
 // logLine is a reading in a list of readings.
 type logLine struct {
 	*reading
-	Outcome string
+	Outcome, Note string
 }
 
 // listReadings returns all readings of events in the window and of others, newest first. Only those
-// in force may leave the computer, so printed has no reading that was withdrawn or replaced.
+// in force may leave the computer, so printed has no verdict or note that was withdrawn or replaced.
 func (p patient) listReadings() (recent, earlier, printed []logLine) {
-	inForce, withdraws := map[*reading]bool{}, map[*reading]bool{}
-	near := slices.DeleteFunc(slices.Clone(p.History), func(r *reading) bool { return !r.touches(p.From, p.To) })
+	inForce, noted, withdraws := map[*reading]bool{}, map[*reading]bool{}, map[*reading]bool{}
 	for _, f := range p.Found {
 		for _, v := range f.Events {
-			all := slices.DeleteFunc(slices.Clone(near), func(r *reading) bool { return !r.concerns(v.Event) })
+			all := v.History
+			for _, n := range distinctNotes(v.Notes) {
+				noted[n.reading] = true
+			}
 			for i, r := range all {
 				inForce[r] = inForce[r] || r == v.Current || !r.isReplaced(v.Event, all[:i])
 				withdraws[r] = withdraws[r] || r.withdrawsVerdict(v.Event, all[i+1:])
@@ -55,9 +57,14 @@ func (p patient) listReadings() (recent, earlier, printed []logLine) {
 		}
 	}
 	for _, r := range p.History {
-		line := logLine{r, r.Outcome()}
-		if inForce[r] && !r.isWithdrawal() {
+		line := logLine{r, r.Outcome(), r.Note}
+		switch hasVerdict := inForce[r] && r.Verdict != ""; {
+		case hasVerdict && noted[r]:
 			printed = append(printed, line)
+		case hasVerdict:
+			printed = append(printed, logLine{r, r.Verdict, ""})
+		case noted[r]:
+			printed = append(printed, logLine{r, "note", r.Note})
 		}
 		if withdraws[r] {
 			line.Outcome = "withdrawn"
@@ -76,12 +83,10 @@ func (r *reading) concerns(e stat.Event) bool {
 	return concerns
 }
 
-// isReplaced reports whether a newer reading concerns what this one has seen of an event. Notes on
+// isReplaced reports whether a newer reading concerns what this one has seen of an event. Verdicts on
 // different hours of one episode do not replace each other.
 func (r *reading) isReplaced(e stat.Event, newer []*reading) bool {
-	if i := slices.IndexFunc(r.Events, func(seen stat.Event) bool { return isSameEvent(seen, e) }); i >= 0 {
-		e = r.Events[i]
-	}
+	e = r.viewOf(e)
 	return slices.ContainsFunc(newer, func(n *reading) bool { return n.concerns(e) })
 }
 
@@ -222,7 +227,7 @@ func (p patient) Artefacts() string {
 		return ""
 	}
 	first := p.Dismissed[0]
-	text := "Marked as " + first.Current.String() + ": " + withNote(p.describe(first.Event), first.Current.Note)
+	text := "Marked as " + first.Current.String() + ": " + withNote(p.describe(first.Event), first.note())
 	if more := len(p.Dismissed) - 1; more > 0 {
 		text += fmt.Sprintf(", and %d more", more)
 	}

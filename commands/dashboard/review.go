@@ -15,9 +15,10 @@ import (
 // review is an event with the doctor's readings of it.
 type review struct {
 	stat.Event
-	History []*reading // newest first
-	Current *reading   // the newest one that was made with all of the event in view; see [reviewOf]
-	Held    bool       // it stands for unlisted events of its kind, so no verdict moves it down
+	History []*reading  // newest first
+	Current *reading    // the newest one that was made with all of the event in view; see [reviewOf]
+	Notes   []eventNote // those in force, newest first
+	Held    bool        // it stands for unlisted events of its kind, so no verdict moves it down
 
 	isShortRun bool // see [patient.isShortRun]
 }
@@ -37,11 +38,52 @@ func reviewOf(e stat.Event, read []*reading) review {
 				v.Current = r
 			}
 		}
-		if concerns {
-			v.History = append(v.History, r)
+		if !concerns {
+			continue
 		}
+		seen := r.viewOf(e)
+		replaces := func(n *reading) bool { return (n.Replaces == nil || *n.Replaces == r.Note) && n.concerns(seen) }
+		if r.Note != "" && !slices.ContainsFunc(v.History, replaces) {
+			v.Notes = append(v.Notes, eventNote{r, seen, covers})
+		}
+		v.History = append(v.History, r)
 	}
 	return v
+}
+
+// eventNote is a reading whose note on an event is in force. Its verdict may have been superseded.
+type eventNote struct {
+	*reading
+	seen   stat.Event // what the reader saw of the event
+	covers bool
+}
+
+func (n eventNote) length() time.Duration { return n.seen.To.Sub(n.seen.From) }
+
+// note returns the note of the event's own field: the one that fits it most closely, or else the
+// one that it had before it continued.
+func (v review) note() string {
+	var best *eventNote
+	for _, n := range v.Notes {
+		if n.covers && (best == nil || n.length() < best.length()) {
+			best = &n
+		}
+	}
+	if best != nil {
+		return best.Note
+	}
+	if i := slices.IndexFunc(v.Notes, func(n eventNote) bool { return !n.seen.From.After(v.From) }); i >= 0 && v.Current == nil {
+		return v.Notes[i].Note
+	}
+	return ""
+}
+
+// viewOf returns what the reader saw of an event that the reading concerns.
+func (r *reading) viewOf(e stat.Event) stat.Event {
+	if i := slices.IndexFunc(r.Events, func(seen stat.Event) bool { return isSameEvent(seen, e) }); i >= 0 && !isPauseWithin(e, r.Events[i]) {
+		return r.Events[i]
+	}
+	return e
 }
 
 // verdict returns the verdict in force, or "" if there is none.

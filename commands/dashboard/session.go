@@ -98,7 +98,7 @@ func (s *server) withdrawAddress() {
 func (s *server) enter(w http.ResponseWriter, r *http.Request) {
 	started, ok := s.redeemToken(r.PathValue("token"))
 	if !ok {
-		s.refuseClient(w)
+		s.refuseClient(w, r)
 		return
 	}
 	s.setCookie(w, started, started.base+"/")
@@ -145,7 +145,7 @@ func (s *server) requireSession(next http.Handler) http.Handler {
 		valid := slices.ContainsFunc(r.CookiesNamed(s.cookieName()), func(c *http.Cookie) bool { return equalSecrets(c.Value, current.secret) })
 		switch {
 		case !valid:
-			s.refuseClient(w)
+			s.refuseClient(w, r)
 		case !strings.HasPrefix(r.URL.Path, current.base+"/"):
 			next.ServeHTTP(w, r)
 		case r.URL.Path == current.base+"/" && !fromBrowser(r):
@@ -188,12 +188,12 @@ func (w basedWriter) RebaseLinks(page string) string {
 
 // refuseClient refuses a client without a session, and announces a new entrance in the terminal of
 // statnet dashboard, where only its user can read it.
-func (s *server) refuseClient(w http.ResponseWriter) {
+func (s *server) refuseClient(w http.ResponseWriter, r *http.Request) {
 	s.entrance()
 	s.mu.Lock()
 	advice := cmp.Or(s.signIn.advice, adviceInTerminal)
 	s.mu.Unlock()
-	s.refuse(w, "This browser is not signed in", "The dashboard admits one browser at a time. "+advice)
+	s.refuse(w, "This browser is not signed in", "The dashboard admits one browser at a time. "+advice+quoteNotes(r))
 }
 
 // requireSameOrigin refuses a form that a page of another origin has sent.

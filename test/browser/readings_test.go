@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 
 	"statnet/stat"
@@ -59,10 +60,48 @@ func TestArtefactAndAF(t *testing.T) {
 	b.shows(".history", "artefact.*Non-sustained VT")
 }
 
+// answerDialogs accepts or dismisses every dialog, and passes on the types of the first ones.
+func (b *tab) answerDialogs(accept bool) <-chan page.DialogType {
+	b.Helper()
+	opened := make(chan page.DialogType, 16)
+	must.OK(b.T, chromedp.Listen(b.ctx, func(event any) {
+		if e, ok := event.(*page.EventJavascriptDialogOpening); ok {
+			select {
+			case opened <- e.Type:
+			default:
+			}
+			go chromedp.Call(b.ctx, page.HandleJavaScriptDialog, page.HandleJavaScriptDialogParams{Accept: accept}) //nolint:errcheck // an open dialog fails the next step
+		}
+	}))
+	return opened
+}
+
+// TestATypedNoteStaysOnThePageOfAnEndedSession presses a verdict, reloads and prints after another browser has signed in.
+func TestATypedNoteStaysOnThePageOfAnEndedSession(t *testing.T) {
+	entrances := demo(t)
+	entrance := entrances()
+	b := launch(t, strings.Split(entrance, "/")[2])
+	dialogs := b.answerDialogs(false)
+	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))
+	b.open("/patients/p-0002")
+	b.do("type", chromedp.SendKeys(".pane.open textarea", "call the ward"))
+	other := launch(t, b.host)
+	other.do("ask for an entrance", chromedp.Navigate("http://"+b.host+"/"))
+	other.do("enter", chromedp.Navigate(entrances()), chromedp.WaitVisible(".who"))
+
+	b.do("confirm", chromedp.Click(".pane.open button[value=confirmed]"))
+	testkit.Eventually(t, "an alert", func() bool { return len(dialogs) == 1 })
+	get(b, "reload", chromedp.Evaluate[bool](`setTimeout(() => location.reload()); true`))
+	testkit.Eventually(t, "a question before the reload", func() bool { return len(dialogs) == 2 })
+	must.Equal(t, get(b, "read the note", chromedp.Evaluate[string](`document.querySelector(".pane.open textarea").value`)), "call the ward")
+	b.printed("unsaved", 1)
+}
+
 // TestANoteOutlastsEveryWayOffThePage types a note, and presses anything but its own buttons.
 func TestANoteOutlastsEveryWayOffThePage(t *testing.T) {
 	entrance := demo(t)()
 	b := launch(t, strings.Split(entrance, "/")[2])
+	b.answerDialogs(true)
 	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))
 	const field = ".pane.open textarea"
 	write := func(note string) {
@@ -95,6 +134,27 @@ func TestANoteOutlastsEveryWayOffThePage(t *testing.T) {
 	b.shows(".history li", "confirmed.*for the hospital")
 	b.look("notes")
 	b.printed("notes", 4)
+
+	write("Mrs Other")
+	b.do("reload", chromedp.Reload())
+	get(b, "await the note", chromedp.Poll[bool](`!document.body.inert && document.querySelector("`+field+`").value === "Mrs Other"`))
+	b.do("change the verdict", clickAndLoad(".pane.open button[value='cannot tell']"), clickAndLoad(".pane.open button[value=confirmed]"))
+	b.shows(".history li", "confirmed.*Mrs Other")
+
+	get(b, "empty the field, and catch the browser's own printout", chromedp.Evaluate[bool](`document.querySelector("`+field+`").value = "";
+		addEventListener("beforeprint", () => { window.printed = [...document.querySelectorAll(".onpaper")].map(part => part.textContent).join() }); true`))
+	b.printed("cleared", 4)
+	paper := get(b, "read the printout", chromedp.Poll[string](`window.printed`))
+	must.Contains(t, paper, "confirmed")
+	must.Equal(t, strings.Contains(paper, "Mrs Other"), false)
+
+	second := b.another()
+	second.open("/patients/p-0002")
+	second.do("save in another tab", chromedp.SendKeys(field, "from another tab"), clickAndLoad(".pane.open .save"))
+	must.OK(t, chromedp.Cancel(second.ctx))
+	write("from this tab")
+	b.do("save", clickAndLoad(".pane.open .save"), chromedp.WaitVisible(".pane.open .other textarea"))
+	b.look("two-notes")
 
 	write("after the fall")
 	b.do("press Enter in the field for a time", chromedp.SendKeys(".near input", "\r"), chromedp.WaitVisible("p.moment"))
