@@ -233,6 +233,6 @@ func joinValues(spec stat.Spec, parts []stat.Window, results []*Result, errs []e
 		return joined, verificationError(string(spec.Statistic), "joined "+each+"s", err)
 	}
 	joined.Notes = append(joined.Notes, fmt.Sprintf(
-		"%d queries, one per %s; query id, gateways, checkpoint and time are those of the last one answered", len(parts), each))
+		"%d %[2]ss, each with its own query; query id, gateways, checkpoint and time are those of the last one answered", len(parts), each))
 	return joined, nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"statnet/chain/record"
 	"statnet/roles/node"
 	"statnet/roles/querier/failure"
 	"statnet/roles/querier/report"
@@ -129,6 +130,8 @@ func policyRefusal(k failure.PolicyRefusal) wording {
 	case k.Allowed.Repeats != nil: // in research, another time may cut the recordings
 		w = w.openingOr(k.Stored, otherPatients)
 		w.terminal.Next = suggest(k.Allowed)
+	case k.Rule == "P6" && k.Stored == record.Hash{}: // such as a day of a week
+		w.page.Next = "look for your earlier result on the Results page, or " + page.Next
 	case k.Rule == "P6":
 		w = w.openingOr(k.Stored, page.Next)
 	case k.Rule == "P3":

@@ -35,6 +35,9 @@ func (s *Shortfall) concerns(patient string) bool {
 // suppressed, erased or unprovable.
 func (s *Shortfall) Next() string {
 	mayCome := func(p MissingPart) bool { return !p.Unprovable && p.Reason != "suppressed" && p.Reason != "erased" }
+	if s != nil && len(s.Missing) > 0 && !slices.ContainsFunc(s.Missing, func(p MissingPart) bool { return p.Reason != QueryFailed }) {
+		return "query the missing time again; if that fails, run statnet status"
+	}
 	if s == nil || s.Unlisted > 0 || slices.ContainsFunc(s.Missing, mayCome) {
 		return "statnet status"
 	}
