@@ -65,6 +65,7 @@ func (s *server) Run(ctx context.Context, lis net.Listener) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	s.workspace.contacted = make(chan struct{})
 	eg.Go(func() error { s.workspace.makeContact(ctx); return nil })
+	eg.Go(func() error { s.ward.Run(ctx); return nil })
 	eg.Go(func() error { return s.workspace.run(ctx) })
 	eg.Go(func() error { return s.workspace.awaitEnrolment(ctx) })
 	eg.Go(func() error {

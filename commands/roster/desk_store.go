@@ -147,7 +147,10 @@ func (d *Desk) judge(b body, approvals []record.Approval) (c *Change, err error)
 		switch winner, isDecided = s.PolicyNumbered(b.seq()); {
 		case isDecided:
 		case b.seq() > s.Policy().Seq+1, int64(b.policy.From) > s.LedgerTime()/1000:
-			c.Stage = Undecided // this copy of the ledger has not reached the preview's
+			c.Stage = Open // this copy of the ledger has not reached the preview's
+			if len(approvals) > 0 {
+				c.Stage = Undecided
+			}
 		case b.check(s) == nil:
 			c, err = d.describe(s, b, approvals)
 		}

@@ -122,6 +122,8 @@ func TestOfficersSignInTurnAtTheDesk(t *testing.T) {
 	must.Equal(t, h.preview(admissionOf("p-0010", 1)).Fingerprint, shown.Fingerprint)
 	_, err := h.desk.Preview(t.Context(), admissionOf("p-0010", 2))
 	wantReport(t, err, cli.Usage, "an officer has signed another change for p-0010")
+	_, err = h.desk.Preview(t.Context(), admissionOf("p-0011", 1)) // with her strap
+	wantReport(t, err, cli.Usage, "an officer has signed another change for p-0010")
 	other := h.preview(Request{Action: Discharge, Patient: "p-0001"})
 	wantLines(t, linesWith("! a change", h.stored(other).Lines), "! a change for p-0010 is signed but not finished: whichever is completed first cancels the other")
 	h.mustSign(other, "dpo-1", false)
@@ -158,9 +160,13 @@ func TestOnlyTheLedgersRefusalReopensASignedChange(t *testing.T) {
 func TestACopyOfTheLedgerThatIsBehindDecidesNothing(t *testing.T) {
 	h := newStrapHome(t, oneOfficer, treating)
 	h.mustRun(dischargePatient("p-0001", 0))
-	shown := h.preview(admissionOf("p-0010", 1))
+	signed, unsigned := h.preview(admissionOf("p-0010", 1)), h.preview(admissionOf("p-0011", 2))
+	must.OK(t, h.desk.Sign(t.Context(), signed, fsmtest.Signer("officer/dpo-1")))
 	h.desk.followed = living{newStrapHome(t, oneOfficer, treating).Ledger}
-	must.Equal(t, h.stored(shown).Stage, Undecided)
+	must.Equal(t, h.stored(signed).Stage, Undecided)
+	must.Equal(t, h.stored(unsigned).Stage, Open)
+	_, err := h.sign(unsigned, "dpo-1") // no page has described it
+	wantReport(t, err, cli.Refused, "nothing was changed")
 }
 
 func TestADamagedChangeIsReportedAndStopsNoOther(t *testing.T) {

@@ -161,8 +161,13 @@ func TestAResidentsStay(t *testing.T) {
 	n.look("stay-admit")
 	n.do("continue with a wrong room", clickAndLoad("#continue"))
 	n.goBack("#room")
-	n.fill("room", "Room 12")
+	n.fill("room", "Room 3")
+	n.do("leave it unsigned", clickAndLoad("#continue"))
+	n.open("/ward/admit")
+	n.fill("room", "Room 12", "strap", "1")
+	n.do("choose the gateway", chromedp.Click(`input[value=gw-1]`))
 	n.press("#continue")
+	signed := get(n.tab, "read the address", chromedp.Evaluate[string](`location.pathname.replace(/.*(?=.ward.changes)/, "")`))
 	n.shows("main", "Admit the resident in Room 12.*Strap: 1.*This is a trial")
 	n.look("stay-sign")
 	n.press(signButton)
@@ -173,6 +178,10 @@ func TestAResidentsStay(t *testing.T) {
 	n.printed("stay-slip", 1)
 	n.finish("admit", 4)
 	must.Lacks(t, n.text("main"), "The admission of")
+	n.open(signed + "?late")
+	n.look("stay-late")
+	n.do("correct the room", clickAndLoad(`main a[href*="/names/"]`), chromedp.WaitVisible(`input[value="Room 12"]`))
+	n.open("/ward")
 
 	// The button with the focus does not keep Ward out of date.
 	get(n.tab, "make the page old", chromedp.Evaluate[bool](`document.querySelector(".changes a").focus(); document.querySelector(".census").textContent = "old";

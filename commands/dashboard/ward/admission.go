@@ -43,6 +43,7 @@ type desk struct {
 	findOnSticks func() []stick.Key
 
 	acting   sync.Mutex // a click on a form or a change waits for the one before it
+	sending  sync.Mutex // see [Pages.sendSigned]
 	settling sync.Mutex // see [Pages.settle]
 
 	// These serve only the browser's history, and may be lost.
@@ -118,7 +119,7 @@ func (s *Pages) routeAdmissions(mux *http.ServeMux) {
 	mux.HandleFunc("POST /ward/patients/{patient}/forget", s.forgetRoom)
 	mux.HandleFunc("POST /ward/preview", s.desk.inTurn(s.previewChange))
 	mux.HandleFunc("GET /ward/changes/{fingerprint}", s.serveChange)
-	mux.HandleFunc("POST /ward/changes/{fingerprint}/sign", s.desk.inTurn(s.signChange))
+	mux.HandleFunc("POST /ward/changes/{fingerprint}/sign", s.signChange)
 	mux.HandleFunc("POST /ward/changes/{fingerprint}/withdraw", s.desk.inTurn(s.withdrawChange))
 	mux.HandleFunc("POST /ward/changes/{fingerprint}/edit", s.desk.inTurn(s.editChange))
 	mux.HandleFunc("POST /ward/changes/{fingerprint}/again", s.desk.inTurn(s.checkAgain))

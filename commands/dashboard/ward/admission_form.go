@@ -81,8 +81,9 @@ func (s *Pages) findForm(id string) (draft, *roster.Change) {
 
 // gatewayChoice is a gateway with its free straps.
 type gatewayChoice struct {
-	ID   string
-	Free []strap.Number
+	ID      string
+	Free    []strap.Number
+	IsKnown bool // Free follows from the policy in force
 }
 
 // mistake is the reason why a form is refused.
@@ -183,7 +184,7 @@ func (s *Pages) formOf(typed url.Values, census health.Census) formPage {
 	}
 	for _, id := range c.MemberIDs(config.RoleGateway) {
 		if isHers := id == p.Gateway; isHers == (p.Action == strapForm) {
-			p.Gateways = append(p.Gateways, gatewayChoice{id, freeStrapsAt(census, id)})
+			p.Gateways = append(p.Gateways, gatewayChoice{id, freeStrapsAt(census, id), census.IsCurrent})
 		}
 	}
 	return p
@@ -200,13 +201,13 @@ func freeStrapsAt(census health.Census, gateway string) (free []strap.Number) {
 
 // unfinishedAdmissions names the changes that await a signature, a gateway or a first heartbeat.
 func (s *Pages) unfinishedAdmissions(census health.Census) (pending []need) {
-	known := s.residentNames()
+	known, changing := s.residentNames(), s.changingResidents()
 	for _, c := range s.openChanges() {
-		problem, _ := describeOpen(c, known)
+		problem, _ := s.describeOpen(c, known)
 		pending = append(pending, problem)
 	}
 	for _, x := range census.Judged {
-		if isUnfinished(x) {
+		if isUnfinished(x) && !slices.Contains(changing, x.ID) {
 			remains, _ := describeObstacle(x, nameResident(x.ID, known.Of(x.ID)), time.Now())
 			pending = append(pending, remains)
 		}

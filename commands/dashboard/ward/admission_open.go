@@ -114,24 +114,48 @@ func nameChange(c *roster.Change, known names.Persons) string {
 }
 
 // describeOpen returns the problem of a stored change, and the way to its page.
-func describeOpen(c *roster.Change, known names.Persons) (need, link) {
+func (s *Pages) describeOpen(c *roster.Change, known names.Persons) (need, link) {
 	name, page := asHeading(nameChange(c, known)), addressOfChange(c)
+	var strapOff string
+	if s.strapsToPutBack(c) != "" {
+		strapOff = " Her strap may be off already. If you cancel, put it back on."
+	}
 	switch {
 	case c.Stage == roster.Taken:
 		return need{name + " has taken effect.", "This computer could not store all of it. Tell the operator."}, link{"Continue", page}
 	case c.Stage == roster.Dropped:
-		return need{name + " was not made.", "Another change came first. Check it again, or cancel it."}, link{"Check again", page}
+		return need{name + " was not made.", "Another change came first. Check it again and have it signed, or cancel it." + strapOff}, link{"Check again", page}
 	case c.Stage == roster.Undecided:
 		return need{name + " is signed, but its outcome is not known yet.",
-			"Until it is, check her yourself, and put no strap on her, even if another line here says so."}, link{"Continue", page}
+			"Until it is, check her yourself, and put no strap on her. If this lasts for more than two minutes, tell the operator."}, link{"Continue", page}
 	case len(c.Signed) > 0:
 		return need{name + " awaits a signature.", "It needs " + cli.Count(c.Needed, "officer") + ", and is signed by " +
-			strings.Join(signersOf(c), " and ") + "."}, link{"Check and sign", page}
+			strings.Join(signersOf(c), " and ") + "." + strapOff}, link{"Check and sign", page}
 	case c.Action == roster.Admit:
 		return need{name + " awaits its signature.", "Nothing is recorded until an officer has signed."}, link{"Check and sign", page}
 	}
-	return need{name + " awaits its signature.", "Her strap may be off already. Have the change signed, or cancel it and put the strap back on."},
-		link{"Check and sign", page}
+	return need{name + " awaits its signature.", "Have it signed, or cancel it." + strapOff}, link{"Check and sign", page}
+}
+
+// strapsToPutBack names the straps that a preview has told the staff to take off, if they are still hers.
+func (s *Pages) strapsToPutBack(c *roster.Change) string {
+	if !slices.Equal(strap.LentTo(s.roster(), c.Patient), c.Returned) {
+		return ""
+	}
+	return joinStraps(c.Returned)
+}
+
+// changingResidents returns those whose strap a change may still take. Only its own line advises on that strap.
+func (s *Pages) changingResidents() (ids []string) {
+	if s.desk == nil {
+		return nil
+	}
+	for _, c := range s.openChanges() {
+		if c.Stage < roster.Taken {
+			ids = append(ids, c.Patient)
+		}
+	}
+	return ids
 }
 
 // roommatesOf names the other residents, admitted or waiting, whose room reads like that of a change.
@@ -158,20 +182,19 @@ func (s *Pages) roommatesOf(c *roster.Change) (out []string) {
 type outcomePage struct {
 	web.Frame
 	*roster.Change
-	Outcome  string // "cancelled", "dropped", "undecided" or "taken"
+	Outcome  string // "cancelled", "dropped", "behind", "undecided" or "taken"
 	Name     string // see [nameChange]
 	IsLate   bool   // the staff have tried to cancel or alter the change
-	PutBack  string // the straps that the preview has told the staff to take off, if they are still hers
+	PutBack  string // see [Pages.strapsToPutBack]
 	Next     string // the address of the change that has replaced a cancelled one
-	Undo     link   // of a taken change
+	Remedies []link // for a mistake in a taken change
+	HasLeft  bool   // the change is for a resident who is no longer admitted
 	HasStick bool
 }
 
 func (s *Pages) outcomePageOf(c *roster.Change, isCancelled, isLate bool) outcomePage {
 	p := outcomePage{Frame: s.frame("Ward"), Change: c, Name: nameChange(c, s.residentNames()), IsLate: isLate, HasStick: s.findKeys().HasStick}
-	if slices.Equal(strap.LentTo(s.roster(), c.Patient), c.Returned) {
-		p.PutBack = joinStraps(c.Returned)
-	}
+	p.PutBack = s.strapsToPutBack(c)
 	switch {
 	case isCancelled:
 		p.Outcome = "cancelled"
@@ -181,7 +204,10 @@ func (s *Pages) outcomePageOf(c *roster.Change, isCancelled, isLate bool) outcom
 			}
 		}
 	case c.Stage == roster.Dropped:
-		p.Outcome = "dropped"
+		_, isPresent := s.roster().GatewayOf(c.Patient)
+		p.Outcome, p.HasLeft = "dropped", c.Action != roster.Admit && !isPresent
+	case c.Stage == roster.Open: // this copy of the ledger has not reached the preview's
+		p.Outcome, p.Every, p.Renew = "behind", stepRefresh, addressOfChange(c)
 	case c.Stage == roster.Undecided:
 		p.Outcome, p.Every, p.Renew = "undecided", stepRefresh, addressOfChange(c)
 		if isLate {
@@ -189,20 +215,26 @@ func (s *Pages) outcomePageOf(c *roster.Change, isCancelled, isLate bool) outcom
 		}
 	default:
 		resident := addressOfResident(c.Patient)
-		p.Outcome, p.Undo = "taken", map[roster.Action]link{
-			roster.Admit:       {"Discharge her", resident + "/discharge"},
-			roster.ChangeStrap: {"Change the strap again", resident + "/strap"},
-			roster.Move:        {"Move her again", resident + "/move"},
-			roster.Discharge:   {"Admit again", "/ward/readmit"},
+		room, worn := link{"Correct the room", "/names/" + c.Patient + "?from=ward"}, link{"Change strap", resident + "/strap"}
+		gateway := link{"Move to another gateway", resident + "/move"}
+		p.Outcome, p.Remedies = "taken", map[roster.Action][]link{
+			roster.Admit:       {room, worn, gateway, {"Discharge, if she is not to stay", resident + "/discharge"}},
+			roster.ChangeStrap: {worn},
+			roster.Move:        {room, worn, gateway},
+			roster.Discharge:   {{"Admit " + c.Patient + " again", "/ward/readmit"}},
 		}[c.Action]
 	}
 	return p
 }
 
-// replaces reports whether a new change takes the place of an older one. A form and a resident each have one change.
+// replaces reports whether a new change takes the place of an older one. A form and a resident each have one change,
+// and a strap has one admission: staff who start again get another form and another pseudonym.
 func replaces(c, old *roster.Change) bool {
 	isSameForm := old.Form.Has(formID) && old.Form.Get(formID) == c.Form.Get(formID)
-	return old.Fingerprint != c.Fingerprint && (isSameForm || old.Patient == c.Patient)
+	lent, _ := typedStrap(c.Form)
+	oldLent, _ := typedStrap(old.Form)
+	isSameStrap := c.Action == roster.Admit && old.Action == roster.Admit && lent != strap.None && lent == oldLent
+	return old.Fingerprint != c.Fingerprint && (isSameForm || isSameStrap || old.Patient == c.Patient)
 }
 
 // addressOfLate is that of a change's page for staff who have tried to cancel or alter it after its signature.

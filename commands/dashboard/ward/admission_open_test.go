@@ -1,9 +1,11 @@
 package ward
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"html"
+	"log/slog"
 	"maps"
 	"net/http"
 	"net/url"
@@ -13,11 +15,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"statnet/chain/record"
 	"statnet/commands/roster"
 	"statnet/internal/cli"
+	"statnet/roles/node"
 	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
 	"statnet/roles/querier/report/names"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -52,7 +58,7 @@ func (r *staffRoom) revisit(v visit) visit {
 
 var filledField = regexp.MustCompile(`type="hidden" name="(\w+)" value="([^"]*)"|name="(\w+)" value="([^"]*)"[^>]* checked`)
 
-// fill types fields, given as names and values, into a form, and presses Continue. It chooses no strap.
+// fill types fields, given as names and values, into a form, and presses Continue. Unless they have a strap, it chooses none.
 func (r *staffRoom) fill(form visit, fields ...string) visit {
 	typed := url.Values{"none": {"on"}, "lost": {"on"}}
 	for _, m := range filledField.FindAllStringSubmatch(form.page, -1) {
@@ -60,6 +66,9 @@ func (r *staffRoom) fill(form visit, fields ...string) visit {
 	}
 	for field := range slices.Chunk(fields, 2) {
 		typed.Set(field[0], field[1])
+	}
+	if typed.Has("strap") {
+		typed.Del("none")
 	}
 	return r.browse(http.MethodPost, "/ward/preview", typed)
 }
@@ -89,6 +98,19 @@ func (r *staffRoom) stopAt(at interceptedAmender, change visit, officer string) 
 	r.start(r.T)
 }
 
+// runUntilSent runs the desk, without a click, until it has sent a change that the ledger has answered.
+func (r *staffRoom) runUntilSent() {
+	ctx, cancel := context.WithCancel(testkit.Within(r.T, time.Minute))
+	defer cancel()
+	policy := r.server.desk.policy
+	r.server.desk.policy = interceptedAmender{amender: policy, submit: func(proceed func() error) error {
+		defer cancel()
+		return proceed()
+	}}
+	r.server.Run(ctx)
+	r.server.desk.policy = policy
+}
+
 func halt(func() error) error { panic("halted") }
 
 func haltAfter(proceed func() error) error {
@@ -106,6 +128,8 @@ func TestTheRoomSurvivesAStopJustAfterTheSignature(t *testing.T) {
 	r.press(r.previewDischarge("p-0003"), "sign", "dpo-1")
 	must.Lacks(t, r.open("/ward/patients/p-0002").page, "Room 50")
 	mustHave(t, r.open("/ward/patients/p-0002").page, "Room 77")
+	confirmed := residentOf("p-1", awaitingStrap8(time.Time{}).Patients, r.server.residentNames().Of("p-0002"), eightOClock)
+	must.Equal(t, confirmed.Now.Title, "Put strap 8 on the resident in Room 77")
 }
 
 func TestARoomThatCannotBeStoredIsStillTheOneShown(t *testing.T) {
@@ -310,7 +334,7 @@ func TestTheDeskIsStoppedAtEveryStepOfASignature(t *testing.T) {
 					r.insert()
 					if !steps[name].isTaken {
 						mustHave(t, r.mustAgree(patient, gateway, room), change.address, "not known yet")
-						r.press(change, "sign", "") // Send again
+						r.runUntilSent()
 					}
 					gateway, room = next.gateway, next.room
 					must.Lacks(t, r.mustAgree(patient, gateway, room), "/ward/changes/")
@@ -329,4 +353,184 @@ func TestWardsWordsAboutANewStay(t *testing.T) {
 	must.Equal(t, patchOf(returned, names.Person{}, now).Last, "none yet")
 	admitted := reportedWard(now, map[string][]string{"gw-1": {"p-1", "p-2"}}, map[string][]health.PatchState{"gw-1": {{Patient: "p-1", State: "running", LastBeat: now}}})
 	must.Lacks(t, fmt.Sprint(wardOf(admitted, nil, now).Needs), "clocks")
+}
+
+// straplessAmender takes a form with a strap although no gateway reports one.
+type straplessAmender struct{ amender }
+
+func (a straplessAmender) Preview(ctx context.Context, q roster.Request) (*roster.Change, error) {
+	q.Strap = strap.None
+	return a.amender.Preview(ctx, q)
+}
+
+func TestAnAdmissionThatIsStartedAgainReplacesTheOneWithItsStrap(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	r.insert("dpo-1")
+	r.server.desk.policy = straplessAmender{r.server.desk.policy}
+	admit := func(room, number string) visit {
+		return r.fill(r.open("/ward/admit"), "room", room, "gateway", "gw-1", "strap", number)
+	}
+	admit("19", "1")
+	admit("20", "2")
+	r.press(admit("91", "1"), "sign", "dpo-1")
+	must.Lacks(t, r.page("/ward"), "Room 19")
+	mustHave(t, r.page("/ward"), "Room 20 was not made")
+	admit("20", "2")
+	must.Lacks(t, r.page("/ward"), "was not made")
+}
+
+func TestTooLateOffersToCorrectTheRoomAndTheStrap(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	r.insert("dpo-1")
+	for _, next := range [][2]string{{"/ward/admit", "gw-1"}, {"/ward/patients/p-0005/move", "gw-2"}} {
+		form := r.open(next[0])
+		r.press(r.fill(form, "room", "12", "gateway", next[1]), "sign", "dpo-1")
+		mustHave(t, r.revisit(form).page, "Too late", `/names/p-0005?from=ward">Correct the room`, `/p-0005/strap">Change strap`)
+	}
+}
+
+// unansweredAmender has one signed change, which the ledger takes at the third attempt.
+type unansweredAmender struct {
+	amender
+	attempts int
+}
+
+func (a *unansweredAmender) Changes() ([]*roster.Change, error) {
+	if a.attempts >= 3 {
+		return nil, nil
+	}
+	return []*roster.Change{{Stage: roster.Open}, {Stage: roster.Undecided}}, nil
+}
+
+func (a *unansweredAmender) Submit(context.Context, *roster.Change) error {
+	a.attempts++
+	return &cli.Error{Code: cli.Unavailable}
+}
+
+func TestTheDeskSendsASignedChangeUntilTheLedgerHasDecided(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		policy := new(unansweredAmender)
+		s := &Pages{node: &node.Node{Log: slog.New(slog.DiscardHandler)}, desk: &desk{policy: policy}}
+		s.Run(testkit.Within(t, time.Minute))
+		must.Equal(t, policy.attempts, 3)
+	})
+}
+
+// awaitingStrap8 returns the verdict on p-1, whose gateway has recorded strap 8 for an hour or a minute.
+func awaitingStrap8(lastBeat time.Time) *health.Cluster {
+	since := eightOClock.Add(-time.Minute)
+	if !lastBeat.IsZero() {
+		since = eightOClock.Add(-time.Hour)
+	}
+	return judgeLoans([]strap.Number{8}, 0, health.PatchState{Patient: "p-1", Patch: "strap-8", Strap: 8, State: "connected", LentSince: since, LastBeat: lastBeat})
+}
+
+func TestOnlyAnUnfinishedChangeAdvisesOnItsResidentsStrap(t *testing.T) {
+	for advice, lastBeat := range map[string]time.Time{"Put strap 8 on": {}, "then the strap": eightOClock.Add(-30 * time.Minute)} {
+		mustHave(t, fmt.Sprint(wardOf(awaitingStrap8(lastBeat), nil, eightOClock, "p-2").Needs), advice)
+		needs := fmt.Sprint(wardOf(awaitingStrap8(lastBeat), nil, eightOClock, "p-1").Needs)
+		mustHave(t, needs, "No heartbeat from p-1", "Check the resident first")
+		must.Lacks(t, needs, "strap")
+	}
+}
+
+func TestWardRemembersThatTheStrapIsOff(t *testing.T) {
+	const off = "Her strap may be off"
+	r := openStaffRoom(t, 2)
+	r.insert("dpo-1", "dpo-2")
+	other := r.previewDischarge("p-0002")
+	must.Lacks(t, r.page("/ward"), off)
+	change := r.previewDischarge("p-0001")
+	mustHave(t, r.press(change, "edit", "").page, "put it back on")
+	r.press(change, "sign", "dpo-1")
+	mustHave(t, r.page("/ward"), "is signed by dpo-1. "+off)
+	must.Equal(t, slices.Contains(r.server.changingResidents(), "p-0001"), true)
+	r.press(other, "sign", "dpo-1")
+	r.press(other, "sign", "dpo-2")
+	mustHave(t, r.page("/ward"), "have it signed, or cancel it. "+off)
+	must.Equal(t, r.server.changingResidents(), nil)
+}
+
+func TestAChangeForAResidentWhoHasLeftCanOnlyBeCancelled(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	r.insert("dpo-1")
+	move := r.previewMove("p-0001", "77", "gw-2")
+	discharge, err := r.server.desk.policy.Preview(t.Context(), roster.Request{Action: roster.Discharge, Patient: "p-0001"})
+	must.OK(t, err)
+	r.sign(addressOfChange(discharge), "dpo-1")
+	must.Lacks(t, r.page("/ward"), "put it back on")
+	mustHave(t, r.revisit(move).page, "She is no longer admitted")
+	must.Lacks(t, r.revisit(move).page, "/again")
+}
+
+func TestAnUnsignedChangeIsNotSignedWhileTheCopyOfTheLedgerIsBehind(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	r.insert("dpo-1")
+	r.press(r.previewDischarge("p-0002"), "sign", "dpo-1")
+	change := r.previewDischarge("p-0001")
+	behind, err := r.server.node.FollowerIn("behind.db")
+	must.OK(t, err)
+	defer behind.Close()
+	r.server.desk.policy = roster.OpenDesk(r.server.node, behind)
+	mustHave(t, r.page("/ward"), "The discharge of p-0001 awaits its signature.")
+	mustHave(t, r.revisit(change).page, "cannot be signed just now", "/again")
+	must.Equal(t, r.press(change, "withdraw", "").address, "/ward")
+}
+
+func TestAnOfficerSignsOnlyForTheRoomThatShePreviewed(t *testing.T) {
+	r := openStaffRoom(t, 2)
+	r.insert("dpo-1", "dpo-2")
+	stale := r.previewMove("p-0001", "50", "gw-2")
+	change := r.previewMove("p-0001", "51", "gw-2")
+	sign := func(v visit) string {
+		room := regexp.MustCompile(`name="room" value="(\d+)"`).FindStringSubmatch(v.page)[1]
+		return r.browse(http.MethodPost, v.address+"/sign", url.Values{"officer": {"dpo-1"}, "room": {room}}).page
+	}
+	mustHave(t, sign(stale), "The room was changed", "to Room 51?")
+	must.Lacks(t, r.revisit(change).page, "Signed by")
+	mustHave(t, sign(change), "Signed by dpo-1")
+	mustHave(t, r.previewMove("p-0001", "99", "gw-2").page, "An officer has signed another change for p-0001.")
+	mustHave(t, r.previewMove("p-0001", "51", "gw-2").page, "to Room 51?", "Signed by dpo-1")
+}
+
+// refusedSigner signs with another key than the officer's.
+type refusedSigner struct {
+	amender
+	key record.Signer
+}
+
+func (a refusedSigner) Sign(ctx context.Context, c *roster.Change, _ record.Signer) error {
+	return a.amender.Sign(ctx, c, a.key)
+}
+
+func TestThePageSaysWhyASignatureHasFailed(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	r.insert("dpo-1")
+	before, change, policy := r.policies(), r.previewDischarge("p-0001"), r.server.desk.policy
+	r.server.desk.policy = refusedSigner{policy, r.server.node.Key}
+	mustHave(t, r.press(change, "sign", "dpo-1").page, "The last attempt to sign has failed.", "officer")
+
+	stranger := wardtest.Open(t, r.ward, "op-1")
+	stranger.Key = wardtest.Open(t, r.ward, "dr-a").Key // which may submit no policy
+	r.server.desk.policy = roster.OpenDesk(stranger, r.server.ledger)
+	mustHave(t, r.press(change, "sign", "dpo-1").page, "The ledger refuses this change.", "Take strap 7 off", "/withdraw")
+	mustHave(t, r.page("/ward"), "awaits its signature")
+	must.Equal(t, r.policies(), before)
+
+	r.server.desk.policy = policy
+	mustHave(t, r.press(change, "sign", "dpo-1").page, "The resident is discharged")
+	r.start(t)
+	for _, button := range []string{"sign", "withdraw", "edit", "again"} {
+		mustHave(t, r.press(change, button, "dpo-1").page, "This change is no longer open")
+	}
+}
+
+func TestCheckAgainGivesAnotherPseudonymIfTheFormsHasGone(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	r.insert("dpo-1")
+	change := r.fill(r.open("/ward/admit"), "room", "12", "gateway", "gw-1")
+	first, err := r.server.desk.policy.Preview(t.Context(), roster.Request{Patient: "p-0005", Gateway: "gw-2", Form: url.Values{"room": {"12"}}})
+	must.OK(t, err)
+	r.sign(addressOfChange(first), "dpo-1")
+	mustHave(t, r.press(change, "again", "").page, "Admit the resident in Room 12?", "p-0006", "already has a resident: p-0005")
 }

@@ -17,8 +17,9 @@ import (
 )
 
 const (
-	signTimeout = 2 * time.Minute
-	stepRefresh = 2 // seconds; for a page that awaits a stick, the ledger or a gateway
+	signTimeout    = 2 * time.Minute
+	resendInterval = 5 * time.Second
+	stepRefresh    = 2 // seconds; for a page that awaits a stick, the ledger or a gateway
 )
 
 // changePage shows a change to the officers who sign it.
@@ -27,6 +28,7 @@ type changePage struct {
 	*roster.Change
 	keyring
 	Plain     summary
+	Room      string   // see [newRoomOf]
 	IsUnsure  bool     // no strap's number has shown that the row was the right one
 	Roommates string   // see [Pages.roommatesOf]
 	CanEdit   bool     // the form is known, and no officer has signed
@@ -42,7 +44,7 @@ func (s *Pages) serveChange(w http.ResponseWriter, r *http.Request) {
 	switch isLate := r.URL.Query().Has("late"); {
 	case c == nil:
 		s.refuseUnknownChange(w)
-	case c.Stage == roster.Open && !isCancelled:
+	case c.Stage == roster.Open && c.Needed > 0 && !isCancelled:
 		s.renderer.Render(w, "admission-change", s.changePageOf(c))
 	case c.Stage == roster.Taken && !isLate:
 		seeOther(w, r, addressOfResident(c.Patient))
@@ -55,7 +57,7 @@ func (s *Pages) changePageOf(c *roster.Change) changePage {
 	p := changePage{Frame: s.frame("Ward"), Change: c, keyring: s.findKeys(), Refusal: s.desk.refusals.get(c.Fingerprint),
 		Plain:    summarise(c, s.residentNames().Of(c.Patient), newRoomOf(c)),
 		SignedBy: strings.Join(signersOf(c), " and "), Missing: c.Needed - len(c.Signed)}
-	p.Roommates = strings.Join(s.roommatesOf(c), " and ")
+	p.Room, p.Roommates = newRoomOf(c), strings.Join(s.roommatesOf(c), " and ")
 	p.IsUnsure = c.Form.Has("lost") && strings.TrimSpace(c.Form.Get("worn")) == ""
 	p.CanEdit = c.Form != nil && !c.IsSigned()
 	p.Title, p.Every, p.Renew = "Check and sign", stepRefresh, addressOfChange(c)
@@ -76,28 +78,58 @@ func (s *Pages) refuseUnknownChange(w http.ResponseWriter) {
 		"It has taken effect, or it was cancelled. Open Ward to see how things stand, and start again if the change is still needed.")
 }
 
-// signChange signs a change for one officer, and submits one that has every signature. That needs no key.
+// signChange signs a change for one officer, and submits it if that was the last signature.
 func (s *Pages) signChange(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), signTimeout) // a double click cancels the first request
 	defer cancel()
-	fingerprint := r.PathValue("fingerprint")
-	c, isCancelled := s.findChange(fingerprint)
+	c := s.signInTurn(ctx, r)
 	if c == nil {
 		s.refuseUnknownChange(w)
 		return
 	}
-	defer seeOther(w, r, addressOfChange(c))
-	if c.Stage == roster.Open && !isCancelled {
-		s.desk.refusals.put(fingerprint, s.signAs(ctx, c, r.PostFormValue("officer")))
-		c, _ = s.findChange(fingerprint)
+	s.sendSigned(ctx)
+	seeOther(w, r, addressOfChange(c))
+}
+
+// signInTurn signs the change that a request names if it is open, and returns it or nil.
+func (s *Pages) signInTurn(ctx context.Context, r *http.Request) *roster.Change {
+	s.desk.acting.Lock()
+	defer s.desk.acting.Unlock()
+	c, isCancelled := s.findChange(r.PathValue("fingerprint"))
+	switch {
+	case c == nil, isCancelled, c.Stage != roster.Open:
+	case r.PostFormValue("room") != newRoomOf(c) && r.PostForm.Has("room"): // the fingerprint does not cover it
+		s.desk.refusals.put(c.Fingerprint, &need{"The room was changed on another page.", "Nothing was signed. Check the room, and sign again."})
+	default:
+		s.desk.refusals.put(c.Fingerprint, s.signAs(ctx, c, r.PostFormValue("officer")))
 	}
-	if c == nil || c.Stage != roster.Undecided {
-		return
+	return c
+}
+
+// Run sends each change that has every signature to the ledger until that has decided. It returns when ctx ends.
+func (s *Pages) Run(ctx context.Context) {
+	for tick := time.Tick(resendInterval); s.desk != nil && ctx.Err() == nil; {
+		s.sendSigned(ctx)
+		select {
+		case <-tick:
+		case <-ctx.Done():
+		}
 	}
-	if err := s.desk.policy.Submit(ctx, c); err != nil {
-		s.node.Log.Warn("the ledger has not confirmed a change", "err", err)
-		if cli.CodeOf(err) != cli.Unavailable {
-			s.desk.refusals.put(fingerprint, explainRefusal(err))
+}
+
+// sendSigned submits each undecided change once. No click can alter such a change, so none waits for this.
+func (s *Pages) sendSigned(ctx context.Context) {
+	s.desk.sending.Lock()
+	defer s.desk.sending.Unlock()
+	for _, c := range s.openChanges() {
+		if c.Stage != roster.Undecided {
+			continue
+		}
+		if err := s.desk.policy.Submit(ctx, c); err != nil && ctx.Err() == nil {
+			s.node.Log.Warn("the ledger has not confirmed a change", "err", err)
+			if cli.CodeOf(err) != cli.Unavailable {
+				s.desk.refusals.put(c.Fingerprint, explainRefusal(err))
+			}
 		}
 	}
 }
@@ -140,7 +172,7 @@ func (s *Pages) addSigning(p *wardPage, known names.Persons) {
 		p.Needs = append(p.Needs, need{"A change cannot be read or stored.", "Check each resident’s room and strap. " + adviseOperator(err.Error())})
 	}
 	for _, c := range open {
-		p.addLinked(describeOpen(c, known))
+		p.addLinked(s.describeOpen(c, known))
 	}
 	keys := s.findKeys()
 	if keys.IsStalled {

@@ -1,6 +1,7 @@
 package ward
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -79,7 +80,10 @@ func (p *wardPage) addResidentNeed(x health.Patient, who names.Person, now time.
 	whom, g := nameResident(x.ID, who), p.card(x.Gateway)
 	changeStrap := link{"Change strap", addressOfResident(x.ID) + "/strap"}
 	problem, hasObstacle := describeObstacle(x, whom, now)
+	shouldWearStrap := x.Obstacle == health.NoBeatYet || hasFallenSilent(x, now)
 	switch hasFreeStrap := g != nil && len(g.Free) > 0; {
+	case shouldWearStrap && slices.Contains(p.changing, x.ID):
+		p.Needs = append(p.Needs, need{titleSilence(x, whom, now), "Check the resident first, then see her unfinished change below."})
 	case isUnfinished(x):
 		p.addLinked(problem, link{"Continue", addressOfResident(x.ID)})
 	case hasObstacle:
