@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -93,7 +94,9 @@ func TestAShortTrendsFindingOutlastsADischarge(t *testing.T) {
 			"from": {ledgerHour(43).UTC().Format(time.RFC3339)}, "to": {ledgerHour(46).UTC().Format(time.RFC3339)}})
 		w.s.workspace.runTask(t.Context(), <-w.s.workspace.queue)
 		w.fails["p-0001"] = errors.New("refused")
-		wantAll(t, w.query("24h"), "Another result has", "Pause, 5")
+		link := regexp.MustCompile(`href="(/patients/p-0001\?of=\w+)">Pause, 5[^<]*</a>.* That is in`).FindStringSubmatch(w.query("24h"))
+		must.Equal(t, len(link), 2)
+		wantAll(t, w.page(link[1]), "Pause, 5")
 	})
 }
 
@@ -104,7 +107,7 @@ func TestHerLastDayDoesNotHideTheDaysBeforeIt(t *testing.T) {
 		keepDayOf(t, w, ledgerHour(72), "p-0001")
 		wantAll(t, w.query("72h"), "This result lacks")
 		keepDayOf(t, w, ledgerHour(48), "p-0001")
-		wantAll(t, w.page("/"), "Another result has", "Pause, 5")
+		wantAll(t, w.page("/"), ">Pause, 5", "That is in")
 	})
 }
 
