@@ -121,9 +121,9 @@ func TestOfficersSignInTurnAtTheDesk(t *testing.T) {
 	must.Equal(t, h.stored(shown).Signed, ids("officer/dpo-1"))
 	must.Equal(t, h.preview(admissionOf("p-0010", 1)).Fingerprint, shown.Fingerprint)
 	_, err := h.desk.Preview(t.Context(), admissionOf("p-0010", 2))
-	wantReport(t, err, cli.Usage, "an officer has signed another change for p-0010")
+	wantReport(t, err, cli.Usage, "an officer has signed another change for this resident or strap")
 	_, err = h.desk.Preview(t.Context(), admissionOf("p-0011", 1)) // with her strap
-	wantReport(t, err, cli.Usage, "an officer has signed another change for p-0010")
+	wantReport(t, err, cli.Usage, "an officer has signed another change for this resident or strap")
 	other := h.preview(Request{Action: Discharge, Patient: "p-0001"})
 	wantLines(t, linesWith("! a change", h.stored(other).Lines), "! a change for p-0010 is signed but not finished: whichever is completed first cancels the other")
 	h.mustSign(other, "dpo-1", false)

@@ -161,7 +161,7 @@ func TestAResidentsStay(t *testing.T) {
 	n.look("stay-admit")
 	n.do("continue with a wrong room", clickAndLoad("#continue"))
 	n.goBack("#room")
-	n.fill("room", "Room 3")
+	n.fill("room", "Room 12")
 	n.do("leave it unsigned", clickAndLoad("#continue"))
 	n.open("/ward/admit")
 	n.fill("room", "Room 12", "strap", "1")

@@ -228,13 +228,14 @@ func (s *Pages) outcomePageOf(c *roster.Change, isCancelled, isLate bool) outcom
 }
 
 // replaces reports whether a new change takes the place of an older one. A form and a resident each have one change,
-// and a strap has one admission: staff who start again get another form and another pseudonym.
+// and a room with a strap has one admission: staff who start again get another form and another pseudonym.
 func replaces(c, old *roster.Change) bool {
 	isSameForm := old.Form.Has(formID) && old.Form.Get(formID) == c.Form.Get(formID)
 	lent, _ := typedStrap(c.Form)
 	oldLent, _ := typedStrap(old.Form)
 	isSameStrap := c.Action == roster.Admit && old.Action == roster.Admit && lent != strap.None && lent == oldLent
-	return old.Fingerprint != c.Fingerprint && (isSameForm || isSameStrap || old.Patient == c.Patient)
+	isStartedAgain := isSameStrap && strings.EqualFold(nameRoom(newRoomOf(c)), nameRoom(newRoomOf(old))) // a mistyped strap must not cancel another resident
+	return old.Fingerprint != c.Fingerprint && (isSameForm || isStartedAgain || old.Patient == c.Patient)
 }
 
 // addressOfLate is that of a change's page for staff who have tried to cancel or alter it after its signature.

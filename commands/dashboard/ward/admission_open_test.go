@@ -161,7 +161,7 @@ func TestAChangeWithoutAnAnswerStaysUntilTheLedgerHasDecided(t *testing.T) {
 			must.Lacks(t, page, unwanted)
 		}
 	}
-	mustHave(t, r.previewDischarge("p-0001").page, "An officer has signed another change for p-0001.")
+	mustHave(t, r.previewDischarge("p-0001").page, "An officer has signed another change for this resident or strap.")
 	mustHave(t, r.open("/ward").page, "The move of p-0001 to Room 77 is signed, but its outcome is not known yet.")
 	mustHave(t, r.open("/ward/patients/p-0001").page, "The outcome is not known yet")
 	must.OK(t, arrive())
@@ -363,20 +363,23 @@ func (a straplessAmender) Preview(ctx context.Context, q roster.Request) (*roste
 	return a.amender.Preview(ctx, q)
 }
 
-func TestAnAdmissionThatIsStartedAgainReplacesTheOneWithItsStrap(t *testing.T) {
+func TestAnAdmissionThatIsStartedAgainReplacesTheOneWithItsRoomAndStrap(t *testing.T) {
 	r := openStaffRoom(t, 1)
 	r.insert("dpo-1")
 	r.server.desk.policy = straplessAmender{r.server.desk.policy}
 	admit := func(room, number string) visit {
 		return r.fill(r.open("/ward/admit"), "room", room, "gateway", "gw-1", "strap", number)
 	}
-	admit("19", "1")
+	admit("91", "1")
 	admit("20", "2")
+	admit("91", "2") // a mistyped strap
+	mustHave(t, r.page("/ward"), "Room 20 awaits")
+	admit("91", "1")
+	must.Equal(t, strings.Count(r.page("/ward"), "Room 91 awaits"), 2) // one for each strap
 	r.press(admit("91", "1"), "sign", "dpo-1")
-	must.Lacks(t, r.page("/ward"), "Room 19")
 	mustHave(t, r.page("/ward"), "Room 20 was not made")
 	admit("20", "2")
-	must.Lacks(t, r.page("/ward"), "was not made")
+	must.Lacks(t, r.page("/ward"), "Room 20 was not made")
 }
 
 func TestTooLateOffersToCorrectTheRoomAndTheStrap(t *testing.T) {
@@ -489,7 +492,7 @@ func TestAnOfficerSignsOnlyForTheRoomThatShePreviewed(t *testing.T) {
 	mustHave(t, sign(stale), "The room was changed", "to Room 51?")
 	must.Lacks(t, r.revisit(change).page, "Signed by")
 	mustHave(t, sign(change), "Signed by dpo-1")
-	mustHave(t, r.previewMove("p-0001", "99", "gw-2").page, "An officer has signed another change for p-0001.")
+	mustHave(t, r.previewMove("p-0001", "99", "gw-2").page, "An officer has signed another change for this resident or strap.")
 	mustHave(t, r.previewMove("p-0001", "51", "gw-2").page, "to Room 51?", "Signed by dpo-1")
 }
 
