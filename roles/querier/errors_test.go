@@ -43,7 +43,7 @@ func TestRulesInPlainWords(t *testing.T) {
 	q.Cluster = &config.Cluster{}
 	for rule, want := range map[string]explain.Text{
 		"P0":  {What: "This is more than one query can cover", Cause: "The sums could overflow", Next: "choose a shorter period or fewer patients"},
-		"P6":  {What: "You have run this query for these patients and this period as often as the policy allows", Next: "query another period"},
+		"P6":  {What: "You have run this query for these patients and this period as often as the policy allows", Next: "look for your earlier result on the Results page, or query another period"},
 		"P99": {What: "The policy refuses this query", Cause: "P99: the sums could overflow", Next: "ask an operator for permission"},
 	} {
 		err := q.refusalError("ask", &fsm.Refusal{Code: fsm.PolicyRule, Rule: rule, Text: "the sums could overflow"})
