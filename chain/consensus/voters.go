@@ -14,10 +14,11 @@ import (
 )
 
 // Raft's voters follow the newest roster, and the leader changes one at a time.
-// A new verifier first catches up without a vote. A departing one keeps its
-// vote until the new roster has taken over.
+// A new verifier first catches up without a vote. It must not lead before its roster is
+// cosigned, because a returning verifier, which knows no other, would refuse it. A departing
+// one keeps its vote until the new roster has taken over.
 //
-//	ROSTER applied ─▶ AddNonvoter ─▶ caught up ─▶ AddVoter ─▶ checkpoint at From ─▶ RemoveServer
+//	ROSTER applied ─▶ AddNonvoter ─▶ caught up, cosigned ─▶ AddVoter ─▶ checkpoint at From ─▶ RemoveServer
 const (
 	votersTry    = 200 * time.Millisecond // between two steps, and after one that failed
 	votersStep   = 5 * time.Second        // bounds one step
@@ -127,7 +128,7 @@ func (n *Node) reconcileVoters(ctx context.Context, r *raft.Raft) (more bool, er
 		case i < 0:
 			return true, n.logStep("add", want.ID, r.AddNonvoter(want.ID, want.Address, at, votersStep))
 		case now[i].Suffrage != raft.Voter:
-			if !n.caughtUp(ctx, string(want.ID)) {
+			if cosigned <= last.Leaf || !n.caughtUp(ctx, string(want.ID)) {
 				return true, nil
 			}
 			return true, n.logStep("give a vote to", want.ID, r.AddVoter(want.ID, want.Address, at, votersStep))

@@ -130,6 +130,28 @@ func TestNewVerifierAtAnAddressThatWasAnothers(t *testing.T) {
 	h.join("v4", fresh, 1)
 }
 
+// A verifier that returns knows only cosigned rosters. It would refuse the newcomer as its leader, and nothing
+// could be cosigned without it.
+func TestANewVerifierHasNoVoteUntilItsRosterIsCosigned(t *testing.T) {
+	h := withHistory(t, threeOfThree, nil)
+	h.stop("v3")
+	h.joined = ledgertest.Newcomer(5)
+	h.submit("v1", h.replace("v2", h.joined, 1))
+	must.OK(t, chain.WriteInstance(h.path("v5"), h.joined.Instance))
+	h.ids = append(h.ids, "v5")
+	h.start("v5")
+	leaderHas := func(s raft.ServerSuffrage) bool {
+		return hasServer(h.node(h.leader()).raftIfRunning().GetConfiguration().Configuration(), "v5", s)
+	}
+	h.eventually("v5 catches up", func() bool { return h.node(h.leader()).caughtUp(t.Context(), "v5") })
+	leader := h.node(h.leader())
+	_, _ = leader.reconcileVoters(t.Context(), leader.raftIfRunning()) // it may collide with the leader's own step
+	must.Equal(t, leaderHas(raft.Voter), false)
+
+	h.start("v3")
+	h.eventually("v5 votes", func() bool { return leaderHas(raft.Voter) })
+}
+
 // staleStep checks that a change of voters that was planned for an earlier
 // configuration fails, and that every node knows the current one, from Raft's
 // entry or from a snapshot.
