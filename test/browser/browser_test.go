@@ -282,7 +282,7 @@ func TestDashboard(t *testing.T) {
 	b.do("repeat the query", clickAndLoad(`.tools form .btn`), chromedp.WaitVisible(".steps"))
 	b.answered()
 	b.open("/answers")
-	if got := b.text("tbody tr:first-child"); !strings.Contains(got, "p-0002, 2 h") || !regexp.MustCompile("as before|up from|down from").MatchString(got) {
+	if got := b.text("tbody"); strings.Count(got, "p-0002, 2 h") != 2 { // it has a change only if an epoch has ended in between
 		t.Errorf("the repeated query is listed as:\n%s", got)
 	}
 	b.do("remind", clickAndLoad(`tbody tr:first-child button[aria-pressed=false]`), chromedp.WaitVisible(`tbody tr:first-child button[aria-pressed=true]`))
