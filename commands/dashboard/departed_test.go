@@ -6,7 +6,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -39,7 +38,7 @@ func TestTodayNamesThoseWhoHaveLeftWithinItsWindow(t *testing.T) {
 		wantAll(t, w.page("/"), "<b>p-0001</b> left")
 
 		page := w.query("24h")
-		wantAll(t, page, "Nothing new in 1 patient; 3 discharged", "<b>p-0002</b> left", "no longer allows", "/patients/p-0003?of=", "lacks the time after")
+		wantAll(t, page, "Nothing new in 1 patient; 3 discharged", "<b>p-0002</b> left", "no longer allows", `href="/patients/p-0003"`, "lacks the time after")
 		wantNone(t, page, "p-0005", "patient p-0002", "patient p-0003")
 
 		form := url.Values{"sure": {"yes"}}
@@ -49,7 +48,7 @@ func TestTodayNamesThoseWhoHaveLeftWithinItsWindow(t *testing.T) {
 		code, _ := w.post("/ask", form)
 		must.Equal(t, code, http.StatusSeeOther)
 		w.s.workspace.runTask(t.Context(), <-w.s.workspace.queue)
-		wantAll(t, w.page("/"), "/patients/p-0001?of=", ">Pause, 5")
+		wantAll(t, w.page("/"), `href="/patients/p-0001">Pause, 5`)
 
 		entries, err := w.s.workspace.listEntries(0, "")
 		must.OK(t, err)
@@ -94,9 +93,8 @@ func TestAShortTrendsFindingOutlastsADischarge(t *testing.T) {
 			"from": {ledgerHour(43).UTC().Format(time.RFC3339)}, "to": {ledgerHour(46).UTC().Format(time.RFC3339)}})
 		w.s.workspace.runTask(t.Context(), <-w.s.workspace.queue)
 		w.fails["p-0001"] = errors.New("refused")
-		link := regexp.MustCompile(`href="(/patients/p-0001\?of=\w+)">Pause, 5[^<]*</a>.* That is in`).FindStringSubmatch(w.query("24h"))
-		must.Equal(t, len(link), 2)
-		wantAll(t, w.page(link[1]), "Pause, 5")
+		wantAll(t, w.query("24h"), ">Pause, 5", `Another result has: <a href="/patients/p-0001">Nothing found`)
+		wantAll(t, w.page("/patients/p-0001"), "Another result has: Pause, 5")
 	})
 }
 
@@ -107,7 +105,7 @@ func TestHerLastDayDoesNotHideTheDaysBeforeIt(t *testing.T) {
 		keepDayOf(t, w, ledgerHour(72), "p-0001")
 		wantAll(t, w.query("72h"), "This result lacks")
 		keepDayOf(t, w, ledgerHour(48), "p-0001")
-		wantAll(t, w.page("/"), ">Pause, 5", "That is in")
+		wantAll(t, w.page("/"), ">Pause, 5", ", in the result of")
 	})
 }
 
@@ -194,5 +192,19 @@ func TestTheSheetOfADischargedPatientSendsNobodyToHerBed(t *testing.T) {
 			wantNone(t, page, "Check the patient")
 			wantAll(t, w.page("/patients/p-0004?of="+id), "Check the patient first")
 		}
+	})
+}
+
+func TestADischargedPatientKeepsTheEventOfEachResult(t *testing.T) {
+	testkit.At(t, ledgerHour(100), func(t *testing.T) {
+		w := wardAfterDischarge(t, 98, "p-0001", "p-0004")
+		for i, end := range []time.Duration{74, 98} {
+			w.pauses["p-0001"] = ledgerHour(end - 2 - time.Duration(i))
+			keepDayOf(t, w, ledgerHour(end), "p-0001")
+		}
+		w.fails["p-0001"] = errors.New("refused")
+		_, departed, _ := strings.Cut(w.query("24h"), "<b>p-0001</b> left")
+		must.Equal(t, strings.Count(departed, ">Pause, 5"), 2)
+		wantAll(t, w.page("/patients/p-0004"), `href="/patients/p-0001"`) // Next
 	})
 }

@@ -62,7 +62,7 @@ func TestADischargedRowHasNoECGWithoutTheRight(t *testing.T) {
 		keepDay(t, w.s, ledgerHour(46), func(to time.Time) []stat.PatientCourse {
 			return []stat.PatientCourse{courses.Case("runs", "p-0001", to)}
 		})
-		wantAll(t, w.page("/"), "/patients/p-0001?of=", "VT")
+		wantAll(t, w.page("/"), `href="/patients/p-0001"`, "VT")
 		wantNone(t, w.page("/"), `"trace-`)
 	})
 }

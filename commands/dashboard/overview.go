@@ -45,7 +45,7 @@ func (d *workspace) loadToday(entries []entry, patients []string) (o overview, e
 		since = time.Unix(from.window.from, 0)
 	}
 	departed := d.findDepartures(entries, since)
-	rows := d.newRowLoader(entries)
+	rows := rowLoader{workspace: d, entries: entries, days: map[*entry]*day{}, urgent: map[*entry]urgentEvents{}}
 	defer func() { d.results.makeRoom(len(rows.days)) }()
 	rows.loadDepartures(departed)
 	if len(from.byPatient) == 0 {
@@ -96,10 +96,6 @@ type rowLoader struct {
 	entries   []entry
 	days      map[*entry]*day
 	urgent    map[*entry]urgentEvents
-}
-
-func (d *workspace) newRowLoader(entries []entry) rowLoader {
-	return rowLoader{workspace: d, entries: entries, days: map[*entry]*day{}, urgent: map[*entry]urgentEvents{}}
 }
 
 // choose returns a patient's row for the page Today. If her gateway gave nothing for her source, the row comes
