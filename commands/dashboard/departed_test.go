@@ -93,7 +93,7 @@ func TestAShortTrendsFindingOutlastsADischarge(t *testing.T) {
 			"from": {ledgerHour(43).UTC().Format(time.RFC3339)}, "to": {ledgerHour(46).UTC().Format(time.RFC3339)}})
 		w.s.workspace.runTask(t.Context(), <-w.s.workspace.queue)
 		w.fails["p-0001"] = errors.New("refused")
-		wantAll(t, w.query("24h"), ">Pause, 5", `Another result has: <a href="/patients/p-0001">Nothing found`)
+		wantAll(t, w.query("24h"), `href="/patients/p-0001">Pause, 5`, `Another result has: <a href="/patients/p-0001">Nothing found`)
 		wantAll(t, w.page("/patients/p-0001"), "Another result has: Pause, 5")
 	})
 }
