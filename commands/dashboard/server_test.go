@@ -104,7 +104,7 @@ func TestTitles(t *testing.T) {
 	}
 	s, b := entered(t, "dr-a")
 	for address, want := range map[string]string{
-		"/ask": "Query", "/answers": "Results", "/ward": "(4) Ward", "/nowhere": "There is no such page", // no node runs, so the ledger is the fourth problem
+		"/ask": "Query", "/answers": "Results", "/ward": "(5) Ward", "/nowhere": "There is no such page", // three nodes are down, queries have stopped, and the ledger is unread
 	} {
 		if text := b.page(address); !strings.Contains(text, "<title>"+want+" · statnet</title>") || !strings.Contains(text, "dr-a · as of ") {
 			t.Errorf("%s has not the title %q, or no age:\n%s", address, want, text)
