@@ -3,6 +3,7 @@ package table
 import (
 	"math"
 	"slices"
+	"sync"
 )
 
 // bunchQueue finds the gaps in an ECG whose times may be those of arrival. The lag of a sample is
@@ -26,7 +27,7 @@ type bunchQueue struct {
 	level   float64   // the floor of the lags before them; NaN at the start
 	longest float64   // the longest delay in the last pass
 	row     float64   // of the last bunch that was passed
-	scratch []float64 // for sorting
+	scratch []float64 // see [bunchQueue.median]
 }
 
 // bunch is a run of rows that were stamped together, such as a packet or the backlog of a stall.
@@ -128,11 +129,12 @@ func (q *bunchQueue) pass(n int) {
 	d := q.measureDelays()
 	q.reportDelays(d)
 	d.longest, q.longest = max(d.longest, q.longest), d.longest // the level stems from the last pass
-	i := 0
+	i, sortDelays := 0, sync.OnceFunc(func() { slices.Sort(d.all) })
 	for i < n {
 		b := &q.bunches[i]
 		q.level += float64(drift * q.period * (b.row - q.row))
 		if q.row = b.row; b.floor-q.level > d.noise(b, len(q.bunches)-i) {
+			sortDelays()
 			i = q.passRise(i, d)
 			continue
 		}

@@ -25,6 +25,7 @@ type cursor struct {
 	flagged   bool      // a column says so
 	lastFlags []float64 // of the row before, for each of gapFlags
 	timeline  timeline
+	second    lastSecond
 	balance   balance
 
 	impossible impossibles
@@ -188,14 +189,23 @@ func (t *Table) rowValues(cells [][]byte, c *column) []float64 {
 
 // value returns a row's number or time in a column, or NaN if it has none.
 func (t *Table) value(cells [][]byte, c *column) float64 {
-	if p := c.places[0]; p < len(cells) && len(c.places) == 1 && c.layout == "" && !c.grouped {
-		if v, ok := parsePlain(cells[p]); ok {
+	var cell []byte
+	if p := c.places[0]; p < len(cells) && len(c.places) == 1 && !c.grouped && !c.commas {
+		cell = cells[p]
+	}
+	if c.layout == "" {
+		if v, ok := parsePlain(cell); ok {
 			return v
 		}
+	} else if us, ok := t.second.read(c, cell); ok {
+		return us
 	}
 	all := t.rowValues(cells, c)
 	if len(all) > 1 {
 		t.refuse("column %d holds several numbers in a cell; save one in each row", c.places[0]+1)
+	}
+	if c.layout != "" {
+		t.second.remember(c, cell, all[0])
 	}
 	return all[0]
 }

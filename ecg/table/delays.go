@@ -9,41 +9,43 @@ import (
 // delays describes how the held bunches came. A delay is the part of a lag that later rows make up.
 // Times are in microseconds.
 type delays struct {
-	period    float64
-	usual     float64   // the rise of the floor that delays and rounding cause by chance
-	longest   float64   // delay
-	stall     float64   // the longest that a backlog shows; 0 without one
-	size      float64   // samples of a usual bunch
-	stamps    float64   // its rows with a time
-	all       []float64 // the delays, sorted
-	recovery  int       // the most bunches in a row with more than the usual delay
-	stepsBack bool      // a time precedes the one above it
+	period     float64
+	usual      float64   // the rise of the floor that delays and rounding cause by chance
+	longest    float64   // delay
+	stall      float64   // the longest that a backlog shows; 0 without one
+	size       float64   // samples of a usual bunch
+	stamps     float64   // its rows with a time
+	all        []float64 // the delays; [bunchQueue.pass] sorts them at the first rise
+	mostStamps int       // of a bunch
+	recovery   int       // the most bunches in a row with more than the usual delay
+	stepsBack  bool      // a time precedes the one above it
 }
 
 // measureDelays sets the lag and the floor of each held bunch.
 func (q *bunchQueue) measureDelays() delays {
 	d := delays{period: q.period}
-	next := bunch{at: math.Inf(1), floor: math.Inf(1)}
+	q.scratch = slices.Grow(q.scratch[:0], len(q.bunches))[:len(q.bunches)]
+	next, floor, largest, areSingle := stamp{at: math.Inf(1)}, math.Inf(1), 0, true
 	for i := len(q.bunches) - 1; i >= 0; i-- {
 		b := &q.bunches[i]
 		b.lag = b.stamp.lag(q.period)
-		b.floor = min(b.lag, next.floor+float64(drift*q.period*(next.row-b.row)))
-		d.longest, d.stepsBack = max(d.longest, b.lag-b.floor), d.stepsBack || next.at < b.at
-		next = *b
+		floor = min(b.lag, floor+float64(drift*q.period*(next.row-b.row)))
+		d.longest, d.stepsBack = max(d.longest, b.lag-floor), d.stepsBack || next.at < b.at
+		b.floor, next, largest, d.mostStamps = floor, b.stamp, max(largest, b.size), max(d.mostStamps, b.stamps)
+		areSingle = areSingle && b.size == 1 && b.stamps == 1
 	}
-	sizes := q.sorted(func(b *bunch) float64 { return float64(b.size) })
-	d.size = quantile(sizes, 0.5)
-	if largest := sizes[len(sizes)-1]; largest > 1.5*d.size {
-		d.stall = largest * q.period
+	if d.size, d.stamps = 1, 1; !areSingle {
+		d.size = q.median(func(b *bunch) float64 { return float64(b.size) })
+		d.stamps = q.median(func(b *bunch) float64 { return float64(b.stamps) })
 	}
-	d.stamps = quantile(q.sorted(func(b *bunch) float64 { return float64(b.stamps) }), 0.5)
-	d.all = q.sorted(func(b *bunch) float64 { return b.lag - b.floor })
-	d.usual = quantile(d.all, 0.5) + float64(q.period/2)
+	if float64(largest) > 1.5*d.size {
+		d.stall = float64(largest) * q.period
+	}
+	d.all, d.usual = q.scratch, q.median(func(b *bunch) float64 { return b.lag - b.floor })+float64(q.period/2)
 	if d.size > 1 { // a bunch has a sample more or less by chance
 		d.usual += q.period
 	}
-	run := 0
-	for i := range q.bunches {
+	for i, run := 0, 0; i < len(q.bunches) && d.longest > d.usual; i++ {
 		if run++; q.bunches[i].lag-q.bunches[i].floor <= d.usual {
 			run = 0
 		}
@@ -52,21 +54,48 @@ func (q *bunchQueue) measureDelays() delays {
 	return d
 }
 
-// sorted returns a figure of each bunch. The result is valid until the next call.
-func (q *bunchQueue) sorted(of func(*bunch) float64) []float64 {
-	q.scratch = q.scratch[:0]
+// median returns that of a figure of the bunches, which it leaves in q.scratch. It selects as in
+// Hoare's FIND (Communications of the ACM 4, 1961, algorithm 65), because sorting takes longer than parsing.
+func (q *bunchQueue) median(of func(*bunch) float64) float64 {
 	for i := range q.bunches {
-		q.scratch = append(q.scratch, of(&q.bunches[i]))
+		q.scratch[i] = of(&q.bunches[i])
 	}
-	slices.Sort(q.scratch)
-	return q.scratch
+	return selectMedian(q.scratch)
+}
+
+func selectMedian(x []float64) float64 {
+	k := len(x) / 2
+	for rounds := 0; len(x) > 8 && rounds < 32; rounds++ { // no order of the values takes quadratic time
+		i, j, pivot := 0, len(x)-1, x[k]
+		for i <= j {
+			for x[i] < pivot {
+				i++
+			}
+			for x[j] > pivot {
+				j--
+			}
+			if i <= j {
+				x[i], x[j], i, j = x[j], x[i], i+1, j-1
+			}
+		}
+		switch {
+		case k <= j:
+			x = x[:j+1]
+		case k >= i:
+			x, k = x[i:], k-i
+		default:
+			return pivot
+		}
+	}
+	slices.Sort(x)
+	return x[k]
 }
 
 // plausible is the longest delay that needs no other explanation.
-func (d delays) plausible() float64 { return max(1.5*d.longest, d.usual) }
+func (d *delays) plausible() float64 { return max(1.5*d.longest, d.usual) }
 
 // noise is the rise of the floor at a bunch that means nothing, with that many left to make it up.
-func (d delays) noise(b *bunch, ahead int) float64 {
+func (d *delays) noise(b *bunch, ahead int) float64 {
 	const millisecond, lastRows = 1000, 2e6
 	switch {
 	case ahead < max(minAhead/2, 2*d.recovery), d.size == 1 && float64(ahead)*d.period < lastRows:
@@ -78,20 +107,20 @@ func (d delays) noise(b *bunch, ahead int) float64 {
 }
 
 // shortfall is by how much a bunch seems late if a gap, or the end of the file, has cut it short.
-func (d delays) shortfall(b *bunch) float64 {
+func (d *delays) shortfall(b *bunch) float64 {
 	return float64(max(d.stamps-float64(b.stamps), 0) * d.period)
 }
 
-func (d delays) isBacklog(b *bunch) bool { return float64(b.stamps) > 1.5*d.stamps }
+func (d *delays) isBacklog(b *bunch) bool { return float64(b.stamps) > 1.5*d.stamps }
 
 // isCatchingUp reports whether a bunch is so late that further samples were waiting behind it.
-func (d delays) isCatchingUp(b *bunch) bool {
+func (d *delays) isCatchingUp(b *bunch) bool {
 	return !d.stepsBack && b.lag-b.floor-d.shortfall(b) > max(d.size*d.period, 2*d.usual)
 }
 
 // chanceOf returns the share of bunches with about that delay or more. Times that step back are
 // off in runs of rows, so their share says little.
-func (d delays) chanceOf(delay float64) float64 {
+func (d *delays) chanceOf(delay float64) float64 {
 	if d.stepsBack && delay <= d.plausible() {
 		return 1
 	}
@@ -108,7 +137,7 @@ const maxJitter = 250_000
 
 // shortestGap is the lasting rise above which samples are missing. Packets are lost whole, so a
 // much smaller rise is more likely a slower link. Times that step back may be off either way.
-func (d delays) shortestGap() float64 {
+func (d *delays) shortestGap() float64 {
 	shortest := min(d.size*d.period/2, maxJitter)
 	if d.stepsBack {
 		return max(shortest, d.plausible())
@@ -117,7 +146,7 @@ func (d delays) shortestGap() float64 {
 }
 
 // splitsAPacket reports whether a short rise is no whole number of packets, although no bunch at it is short.
-func (d delays) splitsAPacket(rise float64, at []bunch) bool {
+func (d *delays) splitsAPacket(rise float64, at []bunch) bool {
 	packet := d.size * d.period
 	if packet <= slight || rise > max(packet, maxJitter) {
 		return false
@@ -127,7 +156,7 @@ func (d delays) splitsAPacket(rise float64, at []bunch) bool {
 }
 
 // samplesIn returns the samples that a rise stands for: whole packets, if delays explain the rest.
-func (d delays) samplesIn(rise, rateHz float64) float64 {
+func (d *delays) samplesIn(rise, rateHz float64) float64 {
 	n := max(math.Round(rise*rateHz/1e6), 1)
 	whole, slack := float64(math.Round(n/d.size)*d.size), min(d.usual, 2*quantile(d.all, 0.25)+2*d.period)
 	if whole > 0 && math.Abs(n-whole)*d.period <= slack {
@@ -142,7 +171,7 @@ const slight = 10_000
 // reportDelays notes late times for the description, and warns if they can hide a lost packet.
 func (q *bunchQueue) reportDelays(d delays) {
 	t := q.out.t
-	t.late = t.late || d.longest > q.period || slices.ContainsFunc(q.bunches, func(b bunch) bool { return b.stamps > 2 })
+	t.late = t.late || d.longest > q.period || d.mostStamps > 2
 	if d.usual > max(0.75*d.size*d.period, 2*slight) {
 		t.caution("the times from %s on vary so much that a loss of less than %s would go unnoticed", q.where(0), spellMicros(d.usual))
 	}

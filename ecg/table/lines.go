@@ -82,12 +82,14 @@ func (l *lines) all(yield func([]byte) bool) {
 			return
 		}
 		switch l.line++; {
+		case err == nil || errors.Is(err, io.EOF):
+			if !yield(trimLine(line)) {
+				return
+			}
 		case errors.Is(err, bufio.ErrBufferFull):
 			l.refuse("longer than %d bytes", maxLine)
-		case err != nil && !errors.Is(err, io.EOF):
+		default:
 			l.refuse("%w", err)
-		case !yield(trimLine(line)):
-			return
 		}
 	}
 }
@@ -136,23 +138,17 @@ func endOf(head []byte) byte {
 // the first cell is one cell.
 func split(cells [][]byte, line []byte, separator byte) [][]byte {
 	if separator == ' ' {
-		return append(cells, bytes.Fields(line)...)
+		return slices.AppendSeq(cells, bytes.FieldsSeq(line))
 	}
 	for first := true; ; first = false {
-		end, quoted, list := len(line), false, 0
-		if !first && separator == ',' && bytes.HasPrefix(bytes.TrimLeft(line, " "), []byte("[")) {
-			list = bytes.IndexByte(line, ']')
-		}
-		for i, c := range line {
-			if c == '"' {
-				quoted = !quoted
-			} else if c == separator && separator != 0 && !quoted && i >= list {
-				end = i
-				break
-			}
+		end := len(line)
+		if separator != 0 {
+			end = endOfCell(line, separator, !first && separator == ',')
 		}
 		cell := line[:end]
-		if !beginsBare(cell) || !isDigit(cell[end-1]) {
+		if end > 2 && cell[0] == '"' && cell[end-1] == '"' && isTrimmed(cell[1:end-1]) {
+			cell = cell[1 : end-1]
+		} else if !isTrimmed(cell) {
 			cell = bytes.TrimSpace(bytes.Trim(bytes.TrimSpace(cell), `"'`))
 		}
 		cells = append(cells, cell)
@@ -161,6 +157,28 @@ func split(cells [][]byte, line []byte, separator byte) [][]byte {
 		}
 		line = line[end+1:]
 	}
+}
+
+// endOfCell returns the index of the first separator outside quotes and outside a leading list, or
+// the length of the line.
+func endOfCell(line []byte, separator byte, mayBeList bool) int {
+	quoted, list := false, 0
+	for i, c := range line {
+		switch {
+		case c == separator && !quoted && i >= list:
+			return i
+		case c == '"':
+			quoted = !quoted
+		case c == '[' && mayBeList && len(bytes.TrimLeft(line[:i], " ")) == 0:
+			list = bytes.IndexByte(line, ']')
+		}
+	}
+	return len(line)
+}
+
+// isTrimmed reports whether a cell begins and ends with ASCII characters that follow all blanks and quotes.
+func isTrimmed(cell []byte) bool {
+	return len(cell) > 0 && int8(cell[0]) > '\'' && int8(cell[len(cell)-1]) > '\''
 }
 
 func blank(cells [][]byte) bool {

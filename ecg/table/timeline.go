@@ -1,6 +1,7 @@
 package table
 
 import (
+	"bytes"
 	"math"
 	"strings"
 	"time"
@@ -23,17 +24,24 @@ type timeline struct {
 	jumped  bool // the last time is an hour off, and the local time zone does not explain it
 	setBack bool // the clock went back by an hour, and the times after it were moved
 
-	started     bool
-	last, shift float64 // microseconds
+	started      bool
+	local, ofDay bool    // see [column.isLocal] and [column.isTimeOfDay]
+	plainFrom    float64 // no local time occurs twice in the second that begins then
+	last, shift  float64 // microseconds
 }
 
 // follow returns the continuous time for the next timestamp of c, in
 // microseconds.
 func (l *timeline) follow(c *column, us float64) float64 {
-	local, ofDay := c.isLocal(), c.isTimeOfDay()
-	twice := false
-	if local {
+	if !l.started {
+		l.local, l.ofDay, l.plainFrom = c.isLocal(), c.isTimeOfDay(), math.NaN()
+	}
+	local, ofDay, twice := l.local, l.ofDay, false
+	if local && !(us >= l.plainFrom && us <= l.plainFrom+1e6) {
 		first, second := occurrences(us)
+		if a, b := occurrences(us + 1e6); first == second && a == b {
+			l.plainFrom = us
+		}
 		switch twice = first != second; {
 		case !l.started && c.setBack, l.started && first+l.shift > l.last-microsPerMinute:
 			us = first
@@ -55,6 +63,42 @@ func (l *timeline) follow(c *column, us float64) float64 {
 	}
 	l.started, l.restart, l.last = true, false, us+l.shift
 	return l.last
+}
+
+// lastSecond spares the rows of one second the parsing of their date, which takes longer than all else.
+type lastSecond struct {
+	of       *column
+	cell     []byte  // the last one that was parsed
+	from, to int     // its decimals; equal if it has none
+	us       float64 // its time without them
+}
+
+// remember takes a cell and its time. [time.Time.Sub] rounds times before 1970 up and clips those after 2262.
+func (s *lastSecond) remember(c *column, cell []byte, us float64) {
+	colon := max(bytes.IndexByte(cell, ':'), 0)
+	s.of, s.from, s.to = c, 0, 0
+	if i := bytes.IndexAny(cell[colon:], ".,"); i > 0 && us > 0 && us < maxTime {
+		s.cell, s.from, s.us = append(s.cell[:0], cell...), colon+i+1, float64(int64(us)/1e6*1e6)
+		s.to = len(cell) - len(bytes.TrimLeft(cell[s.from:], "0123456789"))
+	}
+}
+
+// read returns the time of a cell that differs from the last one only in its decimals.
+func (s *lastSecond) read(c *column, cell []byte) (us float64, ok bool) {
+	if c != s.of || s.from == s.to || len(cell) != len(s.cell) {
+		return 0, false
+	}
+	if !bytes.Equal(cell[:s.from], s.cell[:s.from]) || !bytes.Equal(cell[s.to:], s.cell[s.to:]) {
+		return 0, false
+	}
+	micros, place := uint32(0), uint32(1e6)
+	for _, digit := range cell[s.from:s.to] {
+		if place /= 10; !isDigit(digit) {
+			return 0, false
+		}
+		micros += place * uint32(digit-'0')
+	}
+	return s.us + float64(micros), true
 }
 
 // withinAMinute reports whether us is a normal step between rows. It allows for
