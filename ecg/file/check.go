@@ -19,7 +19,7 @@ type verdict struct {
 	facts       table.Facts
 	samples     int64 // of an ECG in a table, with the missing ones
 	rateMilliHz int64
-	cache       *sampleCache // nil if the table is streamed
+	cache       *sampleCache // of an ECG
 	heightUV    float64      // of the QRS complexes; without any, the range of a table's samples if it is too small for them
 	unusual     string       // see [plausible.Intervals.Unusual]
 	tail        string       // how much of the end of the series is constant; "" if little is

@@ -35,9 +35,10 @@ import (
 // Options say what a file does not.
 type Options struct {
 	table.Options
-	Signal int  // to find heartbeats in; 0 is the first that is an ECG
-	Forced bool // 0 is signal 0, if it is a voltage at all
-	Final  bool // the result cannot carry a doubt, as a gateway's commitments cannot; see [bears]
+	Signal   int  // to find heartbeats in; 0 is the first that is an ECG
+	Forced   bool // 0 is signal 0, if it is a voltage at all
+	Final    bool // the result cannot carry a doubt, as a gateway's commitments cannot; see [bears]
+	Streamed bool // the samples of a table on disk are not cached, so each pass over them parses it
 
 	files     fs.FS // the disk or an archive; Open sets it
 	converted bool  // the file was converted to text in memory
@@ -155,7 +156,7 @@ func (r *Recording) readText(use func(io.Reader, table.Options) error) (kind str
 	case info.Size() > maxText:
 		return "", fmt.Errorf("%s is larger than %d GB", r.path, maxText>>30)
 	}
-	in, o := bufio.NewReader(f), r.o.Options
+	in, o := bufio.NewReaderSize(f, 1<<16), r.o.Options
 	if head, _ := in.Peek(12); fit.Is(head) {
 		if o, err = fit.CheckOptions(o); err != nil {
 			return "", fmt.Errorf("read %s: %w", r.path, err)

@@ -66,7 +66,7 @@ func (r *Recording) otherLeads() (leads []string, longest time.Duration) {
 	}
 	for _, c := range r.otherColumns {
 		o := r.o
-		o.Column, o.Signal, o.Forced = columnName(c), 0, false
+		o.Column, o.Signal, o.Forced, o.Streamed = columnName(c), 0, false, true
 		other, err := openText(r.path, o)
 		if err != nil || other.ECG == nil || len(other.Doubts) > 0 {
 			continue

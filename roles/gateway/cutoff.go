@@ -14,6 +14,7 @@ import (
 
 // verifiersWait is how long a new file waits for the verifiers' report on this gateway's commitments.
 // After that the gateway judges the file by its own store, so that it also imports while it is offline.
+// Files take turns, so the later ones do not wait again.
 const verifiersWait = 30 * time.Second
 
 // cutoffOf returns the time before which nothing of a patient's new recording would be committed.
@@ -22,11 +23,14 @@ func (g *Gateway) cutoffOf(ctx context.Context, patient string, recording fileso
 	if !g.Config.Live().Proofs.On() {
 		return intake.Cutoff{}, nil
 	}
-	select {
-	case <-g.committer.started:
-	case <-time.After(verifiersWait):
-	case <-ctx.Done():
-		return intake.Cutoff{}, ctx.Err()
+	if !g.committer.isReportLate.Load() {
+		select {
+		case <-g.committer.started:
+		case <-time.After(verifiersWait):
+			g.committer.isReportLate.Store(true)
+		case <-ctx.Done():
+			return intake.Cutoff{}, ctx.Err()
+		}
 	}
 	newest, err := g.Store.LastSample()
 	if err != nil {

@@ -1,6 +1,33 @@
 package intake
 
-import "sync/atomic"
+import (
+	"context"
+	"sync/atomic"
+
+	"golang.org/x/sync/semaphore"
+
+	"statnet/ecg/file"
+)
+
+// concurrentImports bounds the files that a gateway imports at a time, because each import holds up
+// to a day's heartbeats and strips.
+const concurrentImports = 4
+
+// turns admits imports in the order of their arrival, so that their caches together stay within
+// [file.MaxCache]. A long table is therefore imported alone. Live sources need no turn, and nor does a
+// file that was imported before. nil admits all at once.
+type turns struct{ bytes *semaphore.Weighted }
+
+func newTurns() *turns { return &turns{semaphore.NewWeighted(file.MaxCache)} }
+
+// await blocks until a file may be imported. The caller must then end its turn.
+func (t *turns) await(ctx context.Context, path string) (end func(), err error) {
+	if t == nil {
+		return func() {}, ctx.Err()
+	}
+	share := max(file.CacheSize(path), file.MaxCache/concurrentImports)
+	return func() { t.bytes.Release(share) }, t.bytes.Acquire(ctx, share)
+}
 
 // progress is the percentage of its history that a source has delivered.
 type progress struct{ percent atomic.Int64 }
