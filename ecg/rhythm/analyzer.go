@@ -32,6 +32,15 @@ func NewAnalyzer(rateMilliHz int64, state []byte) *Analyzer {
 	return a
 }
 
+// NewReadabilityAnalyzer returns an analyser that reports only the events that show whether a lead
+// is readable: artefact, lost signal, pauses, asystole and ventricular rhythms. They are those that
+// [NewAnalyzer] finds.
+func NewReadabilityAnalyzer(rateMilliHz int64) *Analyzer {
+	a := NewAnalyzer(rateMilliHz, nil)
+	a.classifier.readabilityOnly = true
+	return a
+}
+
 // Put takes the next sample. It drops one that is not later than the last.
 func (a *Analyzer) Put(at int64, microvolts int32) { a.stream.Put(at, microvolts) }
 
