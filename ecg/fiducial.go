@@ -22,11 +22,12 @@ func (f *filter) fiducial(q int64) (index int64, frac, amp int32) {
 // argmax returns the index of the largest sign*x in [lo, hi]. It takes the
 // first of equal values, or the middle of a plateau of three or more.
 func (f *filter) argmax(lo, hi, sign int64) int64 {
-	best, run := lo, int64(1)
+	x, mask := ring(f.x)
+	best, top, run := lo, sign*int64(x[int(lo)&mask]), int64(1)
 	for i := lo + 1; i <= hi; i++ {
-		switch v, top := sign*int64(f.x[i&f.mask]), sign*int64(f.x[best&f.mask]); {
+		switch v := sign * int64(x[int(i)&mask]); {
 		case v > top:
-			best, run = i, 1
+			best, top, run = i, v, 1
 		case v == top && i == best+run:
 			run++
 		}

@@ -1,5 +1,10 @@
 package ecg
 
+import (
+	"math"
+	"math/bits"
+)
+
 // Bounds that keep all sums inside int64, whatever the samples are.
 const (
 	maxInput  = 1<<23 - 1 // microvolts, after conversion
@@ -21,6 +26,7 @@ type lengths struct {
 	seek    int64 // a step is sought within +-seek of the filtered peak
 	hold    int64 // time for which the levels around a step must hold
 	ring    int64 // history kept, a power of two
+	run     int64 // most samples that the filter takes at once
 }
 
 func (c Config) lengths() lengths {
@@ -36,6 +42,7 @@ func (c Config) lengths() lengths {
 	need := n.confirm + n.window + 4*n.k + n.delay + max(n.fid+ms(contourMS), max(n.fid, n.seek)+n.hold) + 2
 	for n.ring = 1; n.ring < max(need, n.high+1, n.second/4); n.ring *= 2 {
 	}
+	n.run = min(n.confirm, n.ring-n.high)
 	return n
 }
 
@@ -57,11 +64,13 @@ type filter struct {
 	sumHigh     int64   // of the last M low
 	sumSquare   int64   // of the last W d^2
 	gain        int64   // M*L*L
+	inverse     uint64  // 2^64/gain, rounded up
 }
 
 func newFilter(n lengths) filter {
+	gain := n.high * n.low * n.low
 	return filter{
-		lengths: n, mask: n.ring - 1, gain: n.high * n.low * n.low,
+		lengths: n, mask: n.ring - 1, gain: gain, inverse: math.MaxUint64/uint64(gain) + 1,
 		x: make([]int32, n.ring), b: make([]int32, n.ring), d: make([]int32, n.ring),
 		box: make([]int64, n.ring), low: make([]int64, n.ring), m: make([]int64, n.ring),
 	}
@@ -79,39 +88,83 @@ func (f *filter) prime(x int32) {
 	}
 }
 
-// put takes one sample in microvolts, |x| <= maxInput.
-func (f *filter) put(x int32) {
+// put takes samples in microvolts, |x| <= maxInput, and at most f.run of them.
+func (f *filter) put(samples ...int32) {
 	if f.n == 0 {
-		f.prime(x)
+		f.prime(samples[0])
 	}
-	n, mask := f.n, f.mask
-	at := n & mask
-	f.sumBox += int64(x) - int64(f.x[(n-f.lengths.low)&mask])
-	f.x[at] = x
-	f.sumLow += f.sumBox - f.box[(n-f.lengths.low)&mask]
-	f.box[at] = f.sumBox
-	f.sumHigh += f.sumLow - f.low[(n-f.high)&mask]
-	f.low[at] = f.sumLow
-	b := divRound(8*(f.high*f.low[(n-(f.high-1)/2)&mask]-f.sumHigh), f.gain)
-	b = min(max(b, -maxFilter), maxFilter)
-	f.b[at] = int32(b)
+	f.lowPass(samples)
+	f.highPass(len(samples))
+	f.integrate(len(samples))
+	f.n += int64(len(samples))
+}
 
-	var d int64
-	if n >= 4*f.k {
-		d = b + 2*int64(f.b[(n-f.k)&mask]) - 2*int64(f.b[(n-3*f.k)&mask]) - int64(f.b[(n-4*f.k)&mask])
+// Each stage has a loop of its own, so that its variables fit the processor's registers. The rings
+// hold a stage's delay and a run together. A sample's number may overflow an int of 32 bits,
+// because only its lowest bits give its place in a ring.
+
+func (f *filter) lowPass(samples []int32) {
+	x, mask := ring(f.x)
+	box, low := f.box[:len(x)], f.low[:len(x)]
+	n, length, sumBox, sumLow := int(f.n), int(f.lengths.low), f.sumBox, f.sumLow
+	for _, v := range samples {
+		at, old := n&mask, (n-length)&mask
+		sumBox += int64(v) - int64(x[old])
+		sumLow += sumBox - box[old]
+		x[at], box[at], low[at] = v, sumBox, sumLow
+		n++
 	}
-	old := int64(f.d[(n-f.window)&mask])
-	f.sumSquare += d*d - old*old
-	f.d[at], f.m[at] = int32(d), f.sumSquare
-	f.n++
+	f.sumBox, f.sumLow = sumBox, sumLow
+}
+
+func (f *filter) highPass(samples int) {
+	low, mask := ring(f.low)
+	b, sum := f.b[:len(low)], f.sumHigh
+	for n, end := int(f.n), int(f.n)+samples; n != end; n++ {
+		sum += low[n&mask] - low[(n-int(f.high))&mask]
+		b[n&mask] = f.scale(8 * (f.high*low[(n-int(f.high>>1))&mask] - sum))
+	}
+	f.sumHigh = sum
+}
+
+// scale returns divRound(v, gain), limited to ±maxFilter. Multiplying by the inverse is exact for a
+// dividend below 2^64/gain (Granlund and Montgomery 1994, theorem 4.2), and gain is below 2^21.
+func (f *filter) scale(v int64) int32 {
+	sign := v >> 63
+	q, _ := bits.Mul64(uint64(min((v^sign)-sign+f.gain>>1, maxFilter*f.gain)), f.inverse)
+	return int32((int64(q) ^ sign) - sign)
+}
+
+func (f *filter) integrate(samples int) {
+	b, mask := ring(f.b)
+	d, m := f.d[:len(b)], f.m[:len(b)]
+	k, window, sum := int(f.k), int(f.window), f.sumSquare
+	unknown := int(min(max(4*f.k-f.n, 0), int64(samples))) // their slope stays 0, as it was primed
+	for n, end := int(f.n)+unknown, int(f.n)+samples; n != end; n++ {
+		slope := b[n&mask] + 2*(b[(n-k)&mask]-b[(n-3*k)&mask]) - b[(n-4*k)&mask]
+		old := int64(d[(n-window)&mask])
+		sum += int64(slope)*int64(slope) - old*old
+		d[n&mask], m[n&mask] = slope, sum
+	}
+	f.sumSquare = sum
+}
+
+// ring returns v with the mask of its places, in a form that spares a loop its bounds checks.
+func ring[T any](v []T) (_ []T, mask int) {
+	_ = v[0]
+	return v, len(v) - 1
+}
+
+// newest returns the places in the rings of the last n samples, which must not wrap around.
+func (f *filter) newest(n int) (from, to int) {
+	from = int((f.n - int64(n)) & f.mask)
+	return from, from + n
 }
 
 // divRound divides and rounds to nearest, halves away from zero; den > 0.
 func divRound(num, den int64) int64 {
-	if num < 0 {
-		return -((-num + den/2) / den)
-	}
-	return (num + den/2) / den
+	sign := num >> 63 // a branch on the sign of a signal is mispredicted too often
+	return (num + (den/2 ^ sign) - sign) / den
 }
 
 // Microvolts converts a count. The product is below 2^55.

@@ -29,6 +29,16 @@ type secondStats struct {
 	noSignal         bool // set when the second is complete
 }
 
+// addPeaks raises the second's maxima to those of some samples.
+func (t *secondStats) addPeaks(b, d []int32, m []int64) {
+	topB, topD, topM := t.topB, t.topD, t.topM
+	d, m = d[:len(b)], m[:len(b)]
+	for i := range b {
+		topB, topD, topM = max(topB, abs(int64(b[i]))), max(topD, abs(int64(d[i]))), max(topM, m[i])
+	}
+	t.topB, t.topD, t.topM = topB, topD, topM
+}
+
 // leadCheck detects lead-off, second by second.
 //
 // A saturated or flat lead is off. The detector then stops and relearns its
@@ -56,21 +66,22 @@ type leadCheck struct {
 	now, last          secondStats
 }
 
-// put processes the newest sample and reports whether it completes a second.
-func (c *leadCheck) put(d *Detector, count int32) bool {
+// put processes the newest samples and reports whether they complete a second. One at a rail must
+// come alone.
+func (c *leadCheck) put(d *Detector, counts []int32) bool {
 	f := &d.f
 	n := f.n - 1
-	at := n & f.mask
-	if n == c.complete*f.second {
-		c.now = secondStats{low: f.x[at], high: f.x[at], railed: c.saturated}
+	from, to := f.newest(len(counts))
+	at := to - 1
+	low, high := extent(f.x[from:to])
+	if f.n-int64(len(counts)) == c.complete*f.second {
+		c.now = secondStats{low: low, high: high, railed: c.saturated}
 	}
 	t := &c.now
-	t.low, t.high = min(t.low, f.x[at]), max(t.high, f.x[at])
-	t.topB = max(t.topB, abs(int64(f.b[at])))
-	t.topD = max(t.topD, abs(int64(f.d[at])))
-	t.topM = max(t.topM, f.m[at])
-	c.rail = extendRun(d.isAtRail(count), c.rail)
-	c.hasLeft = c.hasLeft || abs(int64(f.x[at])-int64(c.clipLevel)) >= waveUV
+	t.low, t.high = min(t.low, low), max(t.high, high)
+	t.addPeaks(f.b[from:to], f.d[from:to], f.m[from:to])
+	c.rail = extendRun(d.isAtRail(counts[0]), c.rail)
+	c.hasLeft = c.hasLeft || max(high-c.clipLevel, c.clipLevel-low) >= waveUV
 	if c.rail == clipRun && c.hasLeft {
 		c.clips = [4]int64{c.clips[1], c.clips[2], c.clips[3], n}
 		c.clipLevel, c.hasLeft = f.x[at], false
@@ -111,6 +122,18 @@ func (d *Detector) isAtRail(count int32) bool {
 		cfg.RailLow, cfg.RailHigh = 0, 0
 	}
 	return cfg.RailLow != cfg.RailHigh && (count == cfg.RailLow || count == cfg.RailHigh)
+}
+
+// withinRails returns the number of counts before the first that is at or beyond a rail.
+func (c *Config) withinRails(counts []int32) int {
+	if low, high := c.RailLow, c.RailHigh; low != high {
+		for i, count := range counts {
+			if count <= low || count >= high {
+				return i
+			}
+		}
+	}
+	return len(counts)
 }
 
 // endSecond completes the second and records whether it had a signal. A second

@@ -3,6 +3,7 @@ package ecg
 import (
 	"fmt"
 	"math/bits"
+	"slices"
 )
 
 // Sink receives the output of a [Line]. Nil functions are skipped. An error
@@ -36,6 +37,8 @@ type Line struct {
 	complete int64 // complete seconds of the segment
 	observed int64 // those with a signal
 	peaks    []Peak
+
+	stepNs, stepRest int64 // the detector's samples lie stepNs + stepRest/rate nanoseconds apart
 }
 
 // maxLine bounds a line's samples: 17 years at 1000 Hz, and times below 2^63 ns.
@@ -52,58 +55,91 @@ func NewLine(cfg Config, startUs int64) (*Line, error) {
 	if l.det, err = New(cfg); err != nil {
 		return nil, err
 	}
+	l.stepNs, l.stepRest = l.factor*1e12/l.rate, l.factor*1e12%l.rate
 	return l, nil
 }
 
 // Put takes the next sample, in counts.
-func (l *Line) Put(count int32, s Sink) error {
-	if l.next >= maxLine {
-		return fmt.Errorf("take sample %d: a line has at most %d", l.next, int64(maxLine))
+func (l *Line) Put(count int32, s Sink) error { return l.PutAll([]int32{count}, s) }
+
+// PutAll takes the next samples. s receives the same calls as if they had come one by one, but
+// blocks of a hundred or more cost a fraction of the time.
+func (l *Line) PutAll(counts []int32, s Sink) error {
+	if int64(len(counts)) > maxLine-l.next {
+		return fmt.Errorf("take sample %d: a line has at most %d", int64(maxLine), int64(maxLine))
 	}
-	l.next++
+	l.next += int64(len(counts))
 	if l.low != nil {
-		return l.decimate(count, s)
+		return l.decimate(counts, &s)
 	}
-	return l.detect(l.next-1, count, s)
+	return l.detect(counts, &s)
 }
 
-// decimate passes a sample to the anti-aliasing filter, and the filter's output to the detector.
-func (l *Line) decimate(count int32, s Sink) error {
-	due := l.low.put(count)
-	if due < 0 {
-		return nil
+// decimate passes samples to the anti-aliasing filter, and the filter's output to the detector.
+func (l *Line) decimate(counts []int32, s *Sink) error {
+	var buffer [64]int32
+	out, cfg := buffer[:0], &l.det.cfg
+	for _, count := range counts {
+		due := l.low.put(count)
+		if due < 0 {
+			continue
+		}
+		out = append(out, l.low.output(due, cfg))
+		mayChangeRails := cfg.withinRails(out[len(out)-1:]) == 0 // on which the next output depends
+		if mayChangeRails || len(out) == len(buffer) {
+			if err := l.detect(out, s); err != nil {
+				return err
+			}
+			out = out[:0]
+		}
 	}
-	return l.detect(l.segment+due, l.low.output(due, &l.det.cfg), s)
+	return l.detect(out, s)
 }
 
 // drain passes on the samples that the anti-aliasing filter still holds, and resets it.
-func (l *Line) drain(s Sink) (err error) {
+func (l *Line) drain(s Sink) error {
 	if l.low == nil || l.low.n == 0 {
 		return nil
 	}
-	last := l.low.at(l.low.n - 1)
-	for i := int64(0); i < l.low.delay() && err == nil; i++ {
-		err = l.decimate(last, s)
-	}
+	err := l.decimate(slices.Repeat([]int32{l.low.at(l.low.n - 1)}, int(l.low.delay())), &s)
 	l.low.n = 0
 	return err
 }
 
-// detect passes the detector its next sample, which lies at sample i of the line.
-func (l *Line) detect(i int64, count int32, s Sink) error {
-	if s.Sample != nil {
-		s.Sample(l.labelUs(l.timeOf(i)), l.det.cfg.Microvolts(count))
-	}
-	l.peaks = l.det.Put(count, l.peaks[:0])
-	if len(l.peaks) > 0 {
-		if err := l.deliverPeaks(s); err != nil {
-			return err
+// detect passes the detector its next samples.
+func (l *Line) detect(counts []int32, s *Sink) error {
+	for len(counts) > 0 {
+		first, run := l.segment+l.det.f.n*l.factor, l.det.nextRun(counts)
+		counts = counts[len(run):]
+		l.peaks = l.det.putRun(run, l.peaks[:0])
+		if s.Sample != nil {
+			l.reportSamples(first, l.det.uv[:len(run)], s.Sample)
+		}
+		if len(l.peaks) > 0 {
+			if err := l.deliverPeaks(*s); err != nil {
+				return err
+			}
+		}
+		if l.det.lead.complete != l.complete {
+			if err := l.reportSecond(*s); err != nil {
+				return err
+			}
 		}
 	}
-	if l.det.lead.complete == l.complete {
-		return nil
+	return nil
+}
+
+// reportSamples reports the detector's samples from sample first of the line on. It carries the
+// remainder of [SampleTime] from one to the next, instead of dividing for each.
+func (l *Line) reportSamples(first int64, microvolts []int32, report func(int64, int32)) {
+	ns, rest := exactTime(first, l.rate)
+	for _, uv := range microvolts {
+		report(l.labelUs(ns), uv)
+		ns, rest = ns+l.stepNs, rest+l.stepRest
+		if rest >= l.rate {
+			ns, rest = ns+1, rest-l.rate
+		}
 	}
-	return l.reportSecond(s)
 }
 
 // reportSecond reports the second just completed, if it had a signal.
@@ -179,11 +215,17 @@ func SampleTime(i, rateMilliHz int64) int64 {
 	if i < 0 {
 		return -SampleTime(-i, rateMilliHz)
 	}
+	ns, _ := exactTime(i, rateMilliHz)
+	return ns
+}
+
+// exactTime returns [SampleTime] for i >= 0, and the remainder of its division by the rate.
+func exactTime(i, rateMilliHz int64) (ns, rest int64) {
 	rate := uint64(rateMilliHz)
 	hi, lo := bits.Mul64(uint64(i), 1_000_000_000_000)
 	lo, carry := bits.Add64(lo, rate/2, 0)
-	q, _ := bits.Div64(hi+carry, lo, rate) // hi < rate, as the quotient fits
-	return int64(q)
+	q, r := bits.Div64(hi+carry, lo, rate) // hi < rate, as the quotient fits
+	return int64(q), int64(r)
 }
 
 // labelUs returns the Unix microseconds of a device time.

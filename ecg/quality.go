@@ -57,20 +57,29 @@ func (e *events) dropBefore(i int64) {
 // begin resets the check; the next window starts at sample n.
 func (j *qualityCheck) begin(n int64) { *j = qualityCheck{from: n, lastSteep: n} }
 
-// put processes the newest sample.
-func (j *qualityCheck) put(f *filter) {
-	n := f.n - 1
-	at := n & f.mask
+// put processes the newest samples.
+func (j *qualityCheck) put(f *filter, samples int) {
+	from, to := f.newest(samples)
 	if j.seconds < qualitySeconds {
-		v := min(abs(int64(f.b[at]))/8, kurtosisClip)
-		v *= v
-		j.sum2 += v
-		j.sum4 += v * v
-		j.count++
+		sum2, sum4 := j.sum2, j.sum4
+		for _, b := range f.b[from:to] {
+			v := min(abs(int64(b))>>3, kurtosisClip)
+			v *= v
+			sum2, sum4 = sum2+v, sum4+v*v
+		}
+		j.sum2, j.sum4, j.count = sum2, sum4, j.count+int64(samples)
 	}
-	if d := abs(int64(f.d[at])); j.limit > 0 && d > j.limit && 4*(n-j.lastSteep) > f.second {
-		j.lastSteep = n
-		j.steeps.add(max(n-2*f.k-f.delay, 0))
+	if j.limit == 0 {
+		return
+	}
+	for i, d := range f.d[from:to] {
+		if abs(int64(d)) <= j.limit {
+			continue
+		}
+		if n := f.n - int64(samples-i); 4*(n-j.lastSteep) > f.second {
+			j.lastSteep = n
+			j.steeps.add(max(n-2*f.k-f.delay, 0))
+		}
 	}
 }
 

@@ -11,7 +11,7 @@ func TestSteepSlopes(t *testing.T) {
 	at := func(n int64, slope int32) {
 		f.n = n + 1
 		f.d[n&f.mask] = slope
-		j.put(&f)
+		j.put(&f, 1)
 	}
 	at(900, 5000) // no limit is known yet
 	j.limit = 100

@@ -30,11 +30,17 @@ func (f *filter) isStep(q int64) bool {
 	if jump == 0 || at < f.hold || at+f.rise+f.hold >= f.n {
 		return false
 	}
+	// The ends of both levels rule out most candidates, and spare them the search for the extremes.
+	x := func(i int64) int64 { return int64(f.x[i&f.mask]) }
+	middle2 := x(at) + x(at+f.rise) // twice the middle
+	first, last := x(at-f.hold), x(at+f.rise+f.hold)
+	if jump*(middle2-2*first) <= 0 || jump*(2*last-middle2) <= 0 {
+		return false
+	}
 	below, above := f.span(at-f.hold, at), f.span(at+f.rise, at+f.rise+f.hold)
 	if jump < 0 {
 		below, above = above, below
 	}
-	middle2 := int64(f.x[at&f.mask]) + int64(f.x[(at+f.rise)&f.mask]) // twice the middle
 	moved := max(below.high, above.high) - min(below.low, above.low)
 	jump = abs(jump)
 	// One sample at 130 Hz lasts 7.7 ms, so there a jump must be 77 % of the
@@ -46,9 +52,11 @@ func (f *filter) isStep(q int64) bool {
 // steepest returns where in [lo, hi] the raw signal moves most within rise
 // samples, the first of equals, and by how much.
 func (f *filter) steepest(lo, hi, rise int64) (at, jump int64) {
-	for i := lo; i <= min(hi, f.n-1)-rise; i++ {
-		if v := int64(f.x[(i+rise)&f.mask]) - int64(f.x[i&f.mask]); abs(v) > abs(jump) {
-			at, jump = i, v
+	x, mask := ring(f.x)
+	size := int64(0)
+	for i, last := lo, min(hi, f.n-1)-rise; i <= last; i++ {
+		if v := int64(x[int(i+rise)&mask] - x[int(i)&mask]); abs(v) > size {
+			at, jump, size = i, v, abs(v)
 		}
 	}
 	return at, jump
@@ -57,11 +65,25 @@ func (f *filter) steepest(lo, hi, rise int64) (at, jump int64) {
 type span struct{ low, high int64 }
 
 // span returns the extremes of the raw signal in [lo, hi].
-func (f *filter) span(lo, hi int64) span {
-	s := span{int64(f.x[lo&f.mask]), int64(f.x[lo&f.mask])}
-	for i := lo + 1; i <= hi; i++ {
-		v := int64(f.x[i&f.mask])
-		s.low, s.high = min(s.low, v), max(s.high, v)
+func (f *filter) span(lo, hi int64) span { return spanOf(f.x, lo, hi) }
+
+// spanOf returns the extremes of a ring's samples in [lo, hi], where lo <= hi.
+func spanOf(ring []int32, lo, hi int64) span {
+	from := int(lo) & (len(ring) - 1)
+	to := from + int(hi-lo) + 1
+	low, high := extent(ring[from:min(to, len(ring))])
+	if to > len(ring) {
+		least, most := extent(ring[:to-len(ring)])
+		low, high = min(low, least), max(high, most)
 	}
-	return s
+	return span{int64(low), int64(high)}
+}
+
+// extent returns the least and the greatest of one or more values.
+func extent(v []int32) (low, high int32) {
+	low, high = v[0], v[0]
+	for _, x := range v[1:] {
+		low, high = min(low, x), max(high, x)
+	}
+	return low, high
 }

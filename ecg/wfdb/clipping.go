@@ -2,6 +2,7 @@ package wfdb
 
 import (
 	"fmt"
+	"slices"
 
 	"statnet/ecg"
 )
@@ -30,7 +31,7 @@ func (s Signal) Marked(count int32) int32 {
 // lowRuns passes samples on, and decides for each run of the lowest count whether it is clipped or
 // missing. It holds a run back until it has seen the two samples behind it.
 type lowRuns struct {
-	sink    func(int32) error
+	sink    func([]int32) error
 	lowest  int32
 	longest int64 // samples of a clipped wave
 	mayClip bool  // see Signal.MayClipLow
@@ -40,12 +41,12 @@ type lowRuns struct {
 	clipped       int // runs that look clipped
 }
 
-func (r *Record) lowRuns(signal int, sink func(int32) error) *lowRuns {
+func (r *Record) lowRuns(signal int, sink func([]int32) error) *lowRuns {
 	s := r.Signals[signal]
 	return &lowRuns{sink: sink, lowest: formats[s.Format].missing, longest: r.Rate(signal) * ecg.MaxClippedMS / 1_000_000, mayClip: s.MayClipLow}
 }
 
-// flank holds the last two of the n samples on one side of a run.
+// flank holds the last two samples on one side of a run. n counts those that were added.
 type flank struct {
 	older, newer int32
 	n            int64
@@ -65,18 +66,26 @@ func (f flank) step() int64 {
 // samples returns the samples of a flank that has had at most two.
 func (f flank) samples() []int32 { return []int32{f.older, f.newer}[2-f.n:] }
 
-func (l *lowRuns) put(count int32) error {
-	switch {
-	case count == l.lowest:
-		err := l.flushIf(l.after.n > 0)
-		l.run++
-		return err
-	case l.run == 0:
-		l.before.add(count)
-		return l.sink(count)
+func (l *lowRuns) put(counts []int32) (err error) {
+	for len(counts) > 0 && err == nil {
+		n := 1
+		switch {
+		case counts[0] == l.lowest:
+			err = l.flushIf(l.after.n > 0)
+			l.run++
+		case l.run == 0:
+			n = lengthBefore(counts, l.lowest)
+			for _, count := range counts[max(n-2, 0):n] {
+				l.before.add(count)
+			}
+			err = l.sink(counts[:n])
+		default:
+			l.after.add(counts[0])
+			err = l.flushIf(l.after.n == 2)
+		}
+		counts = counts[n:]
 	}
-	l.after.add(count)
-	return l.flushIf(l.after.n == 2)
+	return err
 }
 
 // end passes on what is held back.
@@ -94,18 +103,14 @@ func (l *lowRuns) flushIf(due bool) error {
 	if isClipped && l.mayClip {
 		value = l.lowest
 	}
-	for ; l.run > 0; l.run-- {
-		if err := l.sink(value); err != nil {
+	for block := slices.Repeat([]int32{value}, int(min(l.run, blockSamples))); l.run > 0; l.run -= int64(len(block)) {
+		block = block[:min(l.run, int64(len(block)))]
+		if err := l.sink(block); err != nil {
 			return err
 		}
 	}
 	l.before, l.after = l.after, flank{}
-	for _, count := range l.before.samples() {
-		if err := l.sink(count); err != nil {
-			return err
-		}
-	}
-	return nil
+	return l.sink(l.before.samples())
 }
 
 // looksClipped reports whether the run is as short as a wave, and the signal reaches it from both

@@ -66,7 +66,7 @@ func (r *Record) readSegment(s Segment, signal int, to receiver) error {
 	lacking := s.Samples
 	if at >= 0 {
 		lacking -= part.Samples
-		err = part.Scan(at, part.Signals[at].rescaleTo(want, to.sample), to.gap)
+		err = part.scanBlocks(at, receiver{part.Signals[at].rescaleTo(want, to.samples), to.gap})
 	}
 	if err == nil {
 		err = to.absent(lacking * int64(want.perFrame()))
@@ -79,11 +79,16 @@ func (r *Record) readSegment(s Segment, signal int, to receiver) error {
 
 // rescaleTo wraps sink to convert counts of s to those of want, which has the
 // same unit.
-func (s Signal) rescaleTo(want Signal, sink func(int32) error) func(int32) error {
+func (s Signal) rescaleTo(want Signal, sink func([]int32) error) func([]int32) error {
 	if s.Gain == want.Gain && s.Baseline == want.Baseline {
 		return sink
 	}
-	return func(c int32) error {
-		return sink(max(saturate(int64(math.Round((float64(c)-float64(s.Baseline))*(want.Gain/s.Gain)))+int64(want.Baseline)), Missing+1))
+	var scaled []int32
+	return func(counts []int32) error {
+		scaled = scaled[:0]
+		for _, c := range counts {
+			scaled = append(scaled, max(saturate(int64(math.Round((float64(c)-float64(s.Baseline))*(want.Gain/s.Gain)))+int64(want.Baseline)), Missing+1))
+		}
+		return sink(scaled)
 	}
 }

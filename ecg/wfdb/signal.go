@@ -1,7 +1,6 @@
 package wfdb
 
 import (
-	"bufio"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -20,25 +19,37 @@ const noFormat = 0
 // packing describes how a format packs samples into a word of several bytes.
 type packing struct {
 	bytes, samples int
-	missing        int32                  // stands for an absent sample
-	unpack         func(w int32) [3]int32 // the word's first byte is its lowest
+	missing        int32                       // stands for an absent sample
+	unpack         func(b []byte, i int) int32 // returns sample i of the words in b
 }
 
 // formats are those of signal(5) in the WFDB Applications Guide.
 var formats = map[int]packing{
-	16:  {2, 1, -1 << 15, func(w int32) [3]int32 { return [3]int32{signed(w, 16)} }},
-	24:  {3, 1, -1 << 23, func(w int32) [3]int32 { return [3]int32{signed(w, 24)} }},
-	32:  {4, 1, -1 << 31, func(w int32) [3]int32 { return [3]int32{w} }},
-	61:  {2, 1, -1 << 15, func(w int32) [3]int32 { return [3]int32{signed(w<<8|w>>8, 16)} }},
-	80:  {1, 1, -1 << 7, func(w int32) [3]int32 { return [3]int32{w - 1<<7} }},
-	160: {2, 1, -1 << 15, func(w int32) [3]int32 { return [3]int32{w - 1<<15} }},
+	16:  {2, 1, -1 << 15, func(b []byte, i int) int32 { return signed(word(b, 2*i), 16) }},
+	24:  {3, 1, -1 << 23, func(b []byte, i int) int32 { return signed(word(b, 3*i), 24) }},
+	32:  {4, 1, -1 << 31, func(b []byte, i int) int32 { return word(b, 4*i) }},
+	61:  {2, 1, -1 << 15, func(b []byte, i int) int32 { return int32(int16(binary.BigEndian.Uint16(b[2*i:]))) }},
+	80:  {1, 1, -1 << 7, func(b []byte, i int) int32 { return int32(b[i]) - 1<<7 }},
+	160: {2, 1, -1 << 15, func(b []byte, i int) int32 { return word(b, 2*i)&0xffff - 1<<15 }},
 	// Two of 12 bits: the byte in the middle has the high four of both.
-	212: {3, 2, -1 << 11, func(w int32) [3]int32 { return [3]int32{signed(w, 12), signed(w>>16|w>>4&0xf00, 12)} }},
+	212: {3, 2, -1 << 11, func(b []byte, i int) int32 {
+		w := word(b, i>>1*3)
+		if i&1 == 1 {
+			w = w>>16&0xff | w>>4&0xf00
+		}
+		return signed(w, 12)
+	}},
 	// Three of 10 bits: ten above the lowest bit of each half, and the five highest of both.
-	310: {4, 3, -1 << 9, func(w int32) [3]int32 { return [3]int32{signed(w>>1, 10), signed(w>>17, 10), w>>27<<5 | w>>11&31} }},
+	310: {4, 3, -1 << 9, func(b []byte, i int) int32 {
+		w := word(b, i/3*4)
+		return [3]int32{signed(w>>1, 10), signed(w>>17, 10), w>>27<<5 | w>>11&31}[i%3]
+	}},
 	// Three of 10 bits, one above the other.
-	311: {4, 3, -1 << 9, func(w int32) [3]int32 { return [3]int32{signed(w, 10), signed(w>>10, 10), signed(w>>20, 10)} }},
+	311: {4, 3, -1 << 9, func(b []byte, i int) int32 { return signed(word(b, i/3*4)>>(i%3*10), 10) }},
 }
+
+// word returns the four bytes from b[at] on, the first as the lowest.
+func word(b []byte, at int) int32 { return int32(binary.LittleEndian.Uint32(b[at : at+4])) }
 
 // signed sign-extends the lowest bits of v.
 func signed(v int32, bits int) int32 { return v << (32 - bits) >> (32 - bits) }
@@ -76,13 +87,20 @@ func countFrames(signals []Signal, size, announced int64) (int64, error) {
 	return announced, nil
 }
 
+// wordsPerRead is the number of words that are read from a file at once.
+const wordsPerRead = 1 << 14
+
 // unpacker takes the samples of one signal out of the frames of its file.
 type unpacker struct {
 	packing
-	in           *bufio.Reader
+	in           io.ReaderAt
 	mine, others int // values in a frame
 	taken        int // of mine, in this frame
-	ahead        int // values of in before the next sample
+
+	buffer     []byte // wordsPerRead words, and room for [word] to read beyond the last
+	first      int64  // the value of the file with which it begins
+	next, held int    // the value that is the next sample, counted from there; the values in it
+	err        error  // that ended the last read
 }
 
 // unpacker returns a reader of one signal in file.
@@ -91,30 +109,49 @@ func (r *Record) unpacker(signal int, file io.ReaderAt) *unpacker {
 	from, to := r.signalsInFile(signal)
 	return &unpacker{
 		packing: formats[s.Format],
-		in:      bufio.NewReaderSize(io.NewSectionReader(file, s.Offset, maxFile), 1<<16),
+		in:      io.NewSectionReader(file, s.Offset, maxFile),
 		mine:    s.perFrame(),
 		others:  samplesPerFrame(r.Signals[from:to]) - s.perFrame(),
-		ahead:   samplesPerFrame(r.Signals[from:signal]),
+		buffer:  make([]byte, wordsPerRead*formats[s.Format].bytes+3),
+		next:    samplesPerFrame(r.Signals[from:signal]),
 	}
 }
 
-// next returns a sample as it is stored.
-func (u *unpacker) next() (int32, error) {
-	if _, err := u.in.Discard(u.ahead / u.samples * u.bytes); err != nil {
-		return 0, err
+// fill reads the file from the word with the next sample on.
+func (u *unpacker) fill() error {
+	if u.err != nil {
+		return u.err
 	}
-	b, err := u.in.Peek(u.bytes)
-	if err != nil && (len(b) == 0 || !errors.Is(err, io.EOF)) { // the last word may be cut off
-		return 0, err
+	u.first, u.next = u.first+int64(u.next-u.next%u.samples), u.next%u.samples
+	n, err := u.in.ReadAt(u.buffer[:wordsPerRead*u.bytes], u.first/int64(u.samples)*int64(u.bytes))
+	if errors.Is(err, io.EOF) { // the last word may be cut off
+		clear(u.buffer[n:])
+		n += u.bytes - 1
 	}
-	var word [4]byte
-	copy(word[:], b)
-	place := u.ahead % u.samples
-	u.ahead, u.taken = place+1, u.taken+1
-	if u.taken == u.mine {
-		u.ahead, u.taken = u.ahead+u.others, 0
+	u.held, u.err = n/u.bytes*u.samples, err
+	if u.held == 0 {
+		return err
 	}
-	return u.unpack(int32(binary.LittleEndian.Uint32(word[:])))[place], nil
+	return nil
+}
+
+// read stores one or more samples in out, as the file has them, and returns that part of out.
+func (u *unpacker) read(out []int32) ([]int32, error) {
+	if u.next >= u.held {
+		if err := u.fill(); err != nil {
+			return nil, err
+		}
+	}
+	n, next, taken := 0, u.next, u.taken
+	for ; n < len(out) && next < u.held; n++ {
+		out[n] = u.unpack(u.buffer, next)
+		next, taken = next+1, taken+1
+		if taken == u.mine {
+			next, taken = next+u.others, 0
+		}
+	}
+	u.next, u.taken = next, taken
+	return out[:n], nil
 }
 
 // readFile delivers a signal from its file, and compares its checksum.
@@ -132,16 +169,17 @@ func (r *Record) readFile(signal int, to receiver) error {
 	defer f.Close()
 	u, sum := r.unpacker(signal, f.(io.ReaderAt)), int16(0)
 	summed := r.announced * int64(s.perFrame()) // the checksum covers no more
-	low := r.lowRuns(signal, to.sample)
-	for i := range samples {
-		v, err := u.next()
+	low, buffer := r.lowRuns(signal, to.samples), make([]int32, blockSamples)
+	for done := int64(0); done < samples; {
+		block, err := u.read(buffer[:min(samples-done, blockSamples)])
 		if err != nil {
 			return fmt.Errorf("read signal %s: %w", path, err)
 		}
-		if i < summed {
+		for _, v := range block[:min(max(summed-done, 0), int64(len(block)))] {
 			sum += int16(v)
 		}
-		if err := low.put(v); err != nil {
+		done += int64(len(block))
+		if err := low.put(block); err != nil {
 			return err
 		}
 	}
@@ -167,15 +205,24 @@ func (r *Record) withGaps(signal int, to receiver) receiver {
 		return to
 	}
 	gaps, n, perFrame := r.Gaps, int64(0), int64(r.Signals[signal].perFrame())
-	return receiver{gap: to.gap, sample: func(c int32) error {
-		if len(gaps) > 0 && n == gaps[0].Frame*perFrame {
-			if err := to.absent(int64(math.Round(gaps[0].Seconds * float64(r.Rate(signal)) / 1000))); err != nil {
+	return receiver{gap: to.gap, samples: func(counts []int32) error {
+		for len(counts) > 0 {
+			if len(gaps) > 0 && n == gaps[0].Frame*perFrame {
+				if err := to.absent(int64(math.Round(gaps[0].Seconds * float64(r.Rate(signal)) / 1000))); err != nil {
+					return err
+				}
+				gaps = gaps[1:]
+			}
+			unbroken := int64(len(counts))
+			if len(gaps) > 0 && n < gaps[0].Frame*perFrame {
+				unbroken = min(unbroken, gaps[0].Frame*perFrame-n)
+			}
+			if err := to.samples(counts[:unbroken]); err != nil {
 				return err
 			}
-			gaps = gaps[1:]
+			n, counts = n+unbroken, counts[unbroken:]
 		}
-		n++
-		return to.sample(c)
+		return nil
 	}}
 }
 
@@ -183,19 +230,4 @@ func (r *Record) warn(text string) {
 	if !slices.Contains(r.warnings, text) {
 		r.warnings = append(r.warnings, text)
 	}
-}
-
-// maxAbsent bounds the samples that were not recorded: a year at 2,048 Hz. A
-// header can announce any number of them.
-const maxAbsent = 1 << 36
-
-// absent reports n samples that were not recorded.
-func (to receiver) absent(n int64) error {
-	if n > maxAbsent {
-		return fmt.Errorf("%d samples in a row were not recorded, more than %d", n, int64(maxAbsent))
-	}
-	if n == 0 {
-		return nil
-	}
-	return to.gap(n)
 }

@@ -44,12 +44,6 @@ type Gap struct {
 	Seconds float64
 }
 
-// receiver takes the samples of a signal, and runs of n > 0 missing ones. A single sample may be Missing, too.
-type receiver struct {
-	sample func(int32) error
-	gap    func(n int64) error
-}
-
 // Missing is the count of a sample that was not recorded.
 const Missing int32 = -1 << 31
 
@@ -230,34 +224,53 @@ func (r *Record) Read(signal int, sink func(int32) error) error {
 // Scan is like Read, but reports each run of missing samples by one call of gap, so a gap that the
 // file declares costs no time.
 func (r *Record) Scan(signal int, sample func(int32) error, gap func(n int64) error) error {
+	return r.scanBlocks(signal, receiver{gap: gap, samples: func(counts []int32) error {
+		for _, c := range counts {
+			if err := sample(c); err != nil {
+				return err
+			}
+		}
+		return nil
+	}})
+}
+
+// scanBlocks is like Scan, but delivers blocks of samples.
+func (r *Record) scanBlocks(signal int, to receiver) error {
 	if err := r.checkSignal(signal); err != nil {
 		return err
 	}
 	missing := int64(0)
 	flush := func() error {
 		n := missing
-		missing = 0
-		return gap(n)
+		if missing = 0; n == 0 {
+			return nil
+		}
+		return to.gap(n)
 	}
 	err := r.read(signal, r.withGaps(signal, receiver{
 		gap: func(n int64) error { missing += n; return nil },
-		sample: func(c int32) error {
-			if c == Missing {
-				missing++
-				return nil
-			}
-			if missing > 0 {
+		samples: func(counts []int32) error {
+			for len(counts) > 0 {
+				n := lengthBefore(counts, Missing)
+				if n == 0 {
+					missing, counts = missing+1, counts[1:]
+					continue
+				}
 				if err := flush(); err != nil {
 					return err
 				}
+				if err := to.samples(counts[:n]); err != nil {
+					return err
+				}
+				counts = counts[n:]
 			}
-			return sample(c)
+			return nil
 		},
 	}))
-	if err == nil && missing > 0 {
-		err = flush()
+	if err != nil {
+		return err
 	}
-	return err
+	return flush()
 }
 
 // Warnings returns the warnings about the data read so far.
@@ -331,9 +344,17 @@ func (r *Record) Beats(signal int, startUs int64, t ecg.Tuning, sink ecg.Sink) e
 	}
 	s := r.Signals[signal]
 	_, shift, _ := s.resolution()
-	err = r.Scan(signal,
-		func(c int32) error { return line.Put(s.upright(int64(c))>>shift, sink) },
-		func(n int64) error { return line.Gap(n, sink) })
+	var upright []int32
+	err = r.scanBlocks(signal, receiver{
+		samples: func(counts []int32) error {
+			upright = append(upright[:0], counts...)
+			for i, c := range upright {
+				upright[i] = s.upright(int64(c)) >> shift
+			}
+			return line.PutAll(upright, sink)
+		},
+		gap: func(n int64) error { return line.Gap(n, sink) },
+	})
 	if err == nil {
 		err = line.End(sink)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -40,8 +41,8 @@ func NewRecord(h Header, counts [][]int32) (*Record, error) {
 		r.text = fmt.Appendf(r.text, "#%s\n", c)
 	}
 	r.read = func(signal int, to receiver) error {
-		for _, c := range counts[signal] {
-			if err := to.sample(c); err != nil {
+		for block := range slices.Chunk(counts[signal], blockSamples) {
+			if err := to.samples(block); err != nil {
 				return err
 			}
 		}
@@ -76,5 +77,5 @@ func Microvolts(name string, rateMilliHz, samples int64, read func(sink func(int
 // MicrovoltsWithGaps is like Microvolts, but read may report n missing samples by one call of gap.
 func MicrovoltsWithGaps(name string, rateMilliHz, samples int64, read func(sample func(int32) error, gap func(n int64) error) error) *Record {
 	h := Header{Name: name, RateMilliHz: rateMilliHz, Samples: samples, Signals: []Signal{{Gain: 1, Units: "uV"}}}
-	return &Record{Header: h, read: func(_ int, to receiver) error { return read(to.sample, to.gap) }}
+	return &Record{Header: h, read: func(_ int, to receiver) error { return to.collect(read) }}
 }
