@@ -14,6 +14,7 @@ import (
 // not tell that, because it follows a lead that has faded far below what the rhythm analysis reads.
 type readability struct {
 	analyzer        *rhythm.Analyzer // its times count from the recording's start
+	putEpoch        func(event.Epoch)
 	startUs         int64
 	length          time.Duration
 	observed, noisy time.Duration // by the detector
@@ -21,8 +22,8 @@ type readability struct {
 	lasted          [event.Kinds]time.Duration
 }
 
-func newReadability(rateMilliHz, startUs int64, length time.Duration) *readability {
-	return &readability{analyzer: rhythm.NewAnalyzer(rateMilliHz, nil), startUs: startUs, length: length}
+func newReadability(analyzer *rhythm.Analyzer, startUs int64, length time.Duration) *readability {
+	return &readability{analyzer: analyzer, putEpoch: func(event.Epoch) {}, startUs: startUs, length: length}
 }
 
 // attach returns a sink that feeds m, and then the functions that next has.
@@ -66,6 +67,7 @@ func (m *readability) addBeat(b ecg.Beat) {
 func (m *readability) takeEpochs(untilUs int64) {
 	const epochUs = measure.Epoch * 1_000_000
 	for _, epoch := range m.analyzer.Take(untilUs) {
+		m.putEpoch(epoch)
 		m.analysed += m.recordedPart(epoch.Number*epochUs, (epoch.Number+1)*epochUs)
 		for _, e := range epoch.Events {
 			m.lasted[e.Kind] += m.recordedPart(e.From, e.To)
