@@ -27,7 +27,7 @@ type bunchQueue struct {
 	level   float64   // the floor of the lags before them; NaN at the start
 	longest float64   // the longest delay in the last pass
 	row     float64   // of the last bunch that was passed
-	scratch []float64 // see [bunchQueue.median]
+	scratch []float64 // see [bunchQueue.figures]
 }
 
 // bunch is a run of rows that were stamped together, such as a packet or the backlog of a stall.
@@ -57,7 +57,7 @@ func (q *bunchQueue) push(values []float64, at float64, m mark) {
 		q.out.putRow(values, 0, m)
 		return
 	}
-	if q.isSetBack(at) {
+	if n := len(q.bunches); n > 0 && at < q.bunches[n-1].at && q.isSetBack(at) {
 		q.out.t.noteSetBack(int(m.line))
 		q.flush()
 	}
@@ -70,7 +70,9 @@ func (q *bunchQueue) push(values []float64, at float64, m mark) {
 	}
 	b.size += len(values)
 	for _, v := range values {
-		q.held, m = append(q.held, sample{v, m}), mark{line: m.line}
+		q.held = append(q.held, sample{})
+		s := &q.held[len(q.held)-1] // filling it in place is several times faster than copying it
+		s.value, s.line, s.cut, s.flagged, m = v, m.line, m.cut, m.flagged, mark{line: m.line}
 	}
 }
 
@@ -98,19 +100,18 @@ func (q *bunchQueue) beginsBunch(at float64, m mark) bool {
 
 // begin adds an empty bunch, after it has passed on the older half of a full queue.
 func (q *bunchQueue) begin() {
-	ahead := int(lookahead / q.period)
-	if len(q.held) >= 2*ahead && len(q.bunches) >= 2*minAhead {
+	if ahead := int(lookahead / q.period); len(q.held) >= 2*ahead && len(q.bunches) >= 2*minAhead {
 		n := len(q.bunches) - minAhead
 		for len(q.held)-q.bunches[n-1].first < ahead {
 			n--
 		}
 		q.pass(n)
 	}
-	next := bunch{first: len(q.held)}
-	if n := len(q.bunches); n > 0 {
-		next.stamp = q.bunches[n-1].stamp // until a row has a time
+	n := len(q.bunches)
+	q.bunches = append(q.bunches, bunch{})
+	if q.bunches[n].first = len(q.held); n > 0 {
+		q.bunches[n].stamp = q.bunches[n-1].stamp // until a row has a time
 	}
-	q.bunches = append(q.bunches, next)
 }
 
 // flush implements gapFinder.
@@ -141,8 +142,9 @@ func (q *bunchQueue) pass(n int) {
 		q.deliver(q.bunches[i:i+1], 0)
 		if !(q.level < b.lag) {
 			q.level = b.lag
+		} else if q.level < b.lag-d.longest {
+			q.level = b.lag - d.longest
 		}
-		q.level = max(q.level, b.lag-d.longest)
 		i++
 	}
 	q.drop(i)

@@ -36,9 +36,9 @@ type cursor struct {
 	warned   []string // their formats
 }
 
-// row is a line of data. A row without cells marks missing data.
+// row is a line of data. A row without cells marks missing data. One that is yielded is valid until the next.
 type row struct {
-	text    []byte // valid until the next row
+	text    []byte
 	cells   [][]byte
 	line    int
 	blanks  int  // empty lines above it that were skipped
@@ -64,10 +64,13 @@ func (t *Table) data(yield func([][]byte) bool) {
 			if !t.admits(r.cells) {
 				continue
 			}
-			if t.rows > 0 && !restart {
+			if r.blanks > 0 && t.rows > 0 && !restart {
 				t.reportBlanks(r)
 			}
-			before, after := t.readGapFlags(r.cells)
+			var before, after bool
+			if len(t.gapFlags) > 0 {
+				before, after = t.readGapFlags(r.cells)
+			}
 			t.rows, t.flagged, t.cut = t.rows+1, flagged || before, flagged || before || restart
 			restart, flagged = false, after
 		}
@@ -82,20 +85,21 @@ func (t *Table) data(yield func([][]byte) bool) {
 
 // reportBlanks warns of empty lines above a row that may stand for missing values, unless times show
 // whether they do. A single one is layout in a list of intervals, and in a file with one after each row.
-func (t *Table) reportBlanks(r row) {
+func (t *Table) reportBlanks(r *row) {
 	if t.times == nil && t.kind != asTimes && (r.blanks > 1 || r.blanks == 1 && !t.spaced && !t.Intervals()) {
 		t.warn("empty lines were skipped, first %d above %s; if values are missing there, write NaN in their place, or all later heartbeats are too early", r.blanks, t.where(r.line))
 	}
 }
 
 // inSection yields the rows of the chosen section in the order of the file.
-func (t *Table) inSection(yield func(row) bool) {
+func (t *Table) inSection(yield func(*row) bool) {
 	var cells [][]byte
 	var b border
 	var above preamble
-	blanks := 0
+	r, blanks := new(row), 0
 	for line := range t.all {
-		r := row{line: t.line}
+		*r = row{}
+		r.line = t.line
 		if t.line < t.first {
 			above.add(line)
 			continue
@@ -107,7 +111,7 @@ func (t *Table) inSection(yield func(row) bool) {
 		case b.startsSection(line) && t.line > t.first:
 			t.end = t.line
 			return
-		case !isNote(line) && !blank(cells):
+		case (beginsBare(line) || !isNote(line)) && !blank(cells):
 			r.text, r.cells, r.blanks, blanks = line, cells, blanks, 0
 		case !r.restart && !isGap(line) && (isNote(line) || t.Intervals() || t.separator != 0 || t.spaced):
 			if !isNote(line) {
@@ -125,9 +129,9 @@ func (t *Table) inSection(yield func(row) bool) {
 const maxBackwards = 64 << 20
 
 // backwards yields rows from the last to the first.
-func (t *Table) backwards(rows iter.Seq[row]) iter.Seq[row] {
+func (t *Table) backwards(rows iter.Seq[*row]) iter.Seq[*row] {
 	const trailer = 7 // behind a row's text: its line, its length and whether it is a restart
-	return func(yield func(row) bool) {
+	return func(yield func(*row) bool) {
 		var all []byte
 		size := 0
 		for r := range rows {
@@ -144,9 +148,10 @@ func (t *Table) backwards(rows iter.Seq[row]) iter.Seq[row] {
 			t.warn("the newest row is first; rows that share a time were taken to be in that order, too")
 		}
 		var cells [][]byte
+		r := new(row)
 		for len(all) > 0 && t.err == nil {
 			end := len(all) - trailer
-			r := row{line: int(binary.LittleEndian.Uint32(all[end:])), restart: all[end+6] == 1}
+			*r = row{line: int(binary.LittleEndian.Uint32(all[end:])), restart: all[end+6] == 1}
 			from := end - int(binary.LittleEndian.Uint16(all[end+4:]))
 			if from < end {
 				cells = split(cells[:0], all[from:end], t.separator)

@@ -16,7 +16,7 @@ type delays struct {
 	size       float64   // samples of a usual bunch
 	stamps     float64   // its rows with a time
 	all        []float64 // the delays; [bunchQueue.pass] sorts them at the first rise
-	mostStamps int       // of a bunch
+	mostStamps int       // of a bunch, if one has several
 	recovery   int       // the most bunches in a row with more than the usual delay
 	stepsBack  bool      // a time precedes the one above it
 }
@@ -24,24 +24,29 @@ type delays struct {
 // measureDelays sets the lag and the floor of each held bunch.
 func (q *bunchQueue) measureDelays() delays {
 	d := delays{period: q.period}
-	q.scratch = slices.Grow(q.scratch[:0], len(q.bunches))[:len(q.bunches)]
-	next, floor, largest, areSingle := stamp{at: math.Inf(1)}, math.Inf(1), 0, true
+	next, floor, largest, areSingle := stamp{at: math.Inf(1)}, math.Inf(1), 1, true
 	for i := len(q.bunches) - 1; i >= 0; i-- {
 		b := &q.bunches[i]
 		b.lag = b.stamp.lag(q.period)
-		floor = min(b.lag, floor+float64(drift*q.period*(next.row-b.row)))
-		d.longest, d.stepsBack = max(d.longest, b.lag-floor), d.stepsBack || next.at < b.at
-		b.floor, next, largest, d.mostStamps = floor, b.stamp, max(largest, b.size), max(d.mostStamps, b.stamps)
-		areSingle = areSingle && b.size == 1 && b.stamps == 1
+		if floor += float64(drift * q.period * (next.row - b.row)); b.lag <= floor {
+			floor = b.lag
+		} else if b.lag-floor > d.longest {
+			d.longest = b.lag - floor
+		}
+		if b.size != 1 || b.stamps != 1 {
+			largest, d.mostStamps, areSingle = max(largest, b.size), max(d.mostStamps, b.stamps), false
+		}
+		b.floor, next, d.stepsBack = floor, b.stamp, d.stepsBack || next.at < b.at
 	}
 	if d.size, d.stamps = 1, 1; !areSingle {
-		d.size = q.median(func(b *bunch) float64 { return float64(b.size) })
-		d.stamps = q.median(func(b *bunch) float64 { return float64(b.stamps) })
+		d.size = selectMedian(q.figures(func(b *bunch) float64 { return float64(b.size) }))
+		d.stamps = selectMedian(q.figures(func(b *bunch) float64 { return float64(b.stamps) }))
 	}
 	if float64(largest) > 1.5*d.size {
 		d.stall = float64(largest) * q.period
 	}
-	d.all, d.usual = q.scratch, q.median(func(b *bunch) float64 { return b.lag - b.floor })+float64(q.period/2)
+	d.all = q.figures(func(b *bunch) float64 { return b.lag - b.floor })
+	d.usual = selectMedian(d.all) + float64(q.period/2)
 	if d.size > 1 { // a bunch has a sample more or less by chance
 		d.usual += q.period
 	}
@@ -54,15 +59,18 @@ func (q *bunchQueue) measureDelays() delays {
 	return d
 }
 
-// median returns that of a figure of the bunches, which it leaves in q.scratch. It selects as in
-// Hoare's FIND (Communications of the ACM 4, 1961, algorithm 65), because sorting takes longer than parsing.
-func (q *bunchQueue) median(of func(*bunch) float64) float64 {
-	for i := range q.bunches {
-		q.scratch[i] = of(&q.bunches[i])
+// figures returns a figure of each bunch. The result is valid until the next call.
+func (q *bunchQueue) figures(of func(*bunch) float64) []float64 {
+	all := slices.Grow(q.scratch[:0], len(q.bunches))[:len(q.bunches)]
+	for i := range all {
+		all[i] = of(&q.bunches[i])
 	}
-	return selectMedian(q.scratch)
+	q.scratch = all
+	return all
 }
 
+// selectMedian reorders x and returns its upper median, by Hoare's FIND (Communications of the ACM 4,
+// 1961, algorithm 65). Sorting the delays would take longer than parsing their rows.
 func selectMedian(x []float64) float64 {
 	k := len(x) / 2
 	for rounds := 0; len(x) > 8 && rounds < 32; rounds++ { // no order of the values takes quadratic time

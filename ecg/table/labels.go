@@ -154,6 +154,9 @@ func (t *Table) admits(cells [][]byte) bool {
 			t.tally.seen[i].add(cells[tag.place])
 		}
 	}
+	if !t.Intervals() && len(cells) <= t.width && len(t.vacant) == 0 { // no cell is a label or stray
+		return true
+	}
 	for p, cell := range cells {
 		if len(cell) == 1 && t.Intervals() {
 			t.tally.beats |= strings.Count(beatLabels, string(cell)) << p

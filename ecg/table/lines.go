@@ -3,9 +3,11 @@ package table
 import (
 	"bufio"
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
+	"math/bits"
 	"regexp"
 	"slices"
 
@@ -77,6 +79,15 @@ func firstLines(head []byte, lineEnd byte, whole bool) [][]byte {
 // all yields the lines without their ends.
 func (l *lines) all(yield func([]byte) bool) {
 	for l.err == nil {
+		buffered, _ := l.in.Peek(l.in.Buffered()) // a call for each line would take longer than the line
+		rest, goesOn := buffered, true
+		for end := bytes.IndexByte(rest, l.lineEnd); end >= 0 && goesOn; end = bytes.IndexByte(rest, l.lineEnd) {
+			l.line++
+			goesOn, rest = yield(trimLine(rest[:end])) && l.err == nil, rest[end+1:]
+		}
+		if _, _ = l.in.Discard(len(buffered) - len(rest)); !goesOn {
+			return
+		}
 		line, err := l.in.ReadSlice(l.lineEnd)
 		if len(line) == 0 && errors.Is(err, io.EOF) {
 			return
@@ -96,7 +107,7 @@ func (l *lines) all(yield func([]byte) bool) {
 
 // trimLine removes blanks and line ends around a line. [bytes.Trim] takes longer than parsing the line.
 func trimLine(line []byte) []byte {
-	isPadding := func(c byte) bool { return c == '\n' || c == '\r' || c == ' ' }
+	isPadding := func(c byte) bool { return c <= ' ' && (c == '\n' || c == '\r' || c == ' ') }
 	for len(line) > 0 && isPadding(line[len(line)-1]) {
 		line = line[:len(line)-1]
 	}
@@ -143,12 +154,16 @@ func split(cells [][]byte, line []byte, separator byte) [][]byte {
 	for first := true; ; first = false {
 		end := len(line)
 		if separator != 0 {
-			end = endOfCell(line, separator, !first && separator == ',')
+			if end = plainPrefix(line, separator); end < len(line) && line[end] != separator {
+				end = endOfCell(line, separator, !first && separator == ',')
+			}
 		}
 		cell := line[:end]
-		if end > 2 && cell[0] == '"' && cell[end-1] == '"' && isTrimmed(cell[1:end-1]) {
+		switch {
+		case isTrimmed(cell):
+		case end > 2 && cell[0] == '"' && cell[end-1] == '"' && isTrimmed(cell[1:end-1]):
 			cell = cell[1 : end-1]
-		} else if !isTrimmed(cell) {
+		default:
 			cell = bytes.TrimSpace(bytes.Trim(bytes.TrimSpace(cell), `"'`))
 		}
 		cells = append(cells, cell)
@@ -157,6 +172,20 @@ func split(cells [][]byte, line []byte, separator byte) [][]byte {
 		}
 		line = line[end+1:]
 	}
+}
+
+// plainPrefix returns the length of a prefix without a separator, a quote or an opening bracket. It tests
+// eight bytes at a time for a zero byte (Warren, Hacker's Delight, section 6-1), also beyond the line's end.
+func plainPrefix(line []byte, separator byte) (n int) {
+	const ones = 0x0101010101010101
+	for room := line[:cap(line)]; n < len(line) && n+8 <= len(room); n += 8 {
+		word := binary.LittleEndian.Uint64(room[n:])
+		a, b, c := word^ones*uint64(separator), word^ones*'"', word^ones*'['
+		if found := ((a-ones)&^a | (b-ones)&^b | (c-ones)&^c) & (ones << 7); found != 0 {
+			return min(n+bits.TrailingZeros64(found)/8, len(line))
+		}
+	}
+	return min(n, len(line))
 }
 
 // endOfCell returns the index of the first separator outside quotes and outside a leading list, or

@@ -56,7 +56,7 @@ func readSections(lines iter.Seq[[]byte], o Options, examine func(*excerpt, *sec
 		} else {
 			x.size = maxLine
 		}
-		if offset = min(offset+len(line)+1, maxLine); len(line) > 0 && !isNote(line) {
+		if offset = min(offset+len(line)+1, maxLine); beginsBare(line) || len(line) > 0 && !isNote(line) {
 			if x.rows++; offset < maxLine {
 				x.early++
 			}

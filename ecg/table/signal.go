@@ -52,7 +52,10 @@ func (s *signal) putSample(x sample, missing float64) {
 	}
 	read := s.t.line
 	s.t.line = int(x.line)
-	if s.endFlags(); missing > 0 {
+	if s.flagged > 0 {
+		s.endFlags()
+	}
+	if missing > 0 {
 		s.skip(missing)
 	} else if x.cut {
 		s.skipUnknown()
@@ -103,7 +106,7 @@ func (s *signal) put(v float64) {
 			t.err, s.absent = s.gap(s.absent), 0
 		}
 		if t.used++; t.err == nil {
-			t.err = s.sample(int32(math.Round(uv)))
+			t.err = s.sample(int32(round(uv)))
 		}
 	}
 	s.failed = t.err != nil

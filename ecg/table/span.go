@@ -86,33 +86,36 @@ func (c *spanCheck) addGap(n, period float64) {
 
 // add takes the time of the next bunch, and the duration of the samples before it.
 func (c *spanCheck) add(at, sampled float64, line uint32) {
-	p := point{sampled: sampled, clock: at - c.longGaps, delay: at - sampled - c.breaks, line: line}
-	p.lag = p.clock - sampled - c.shortGaps - c.run.lost()
+	clock := at - c.longGaps
+	step := (clock - c.last.clock) - (sampled - c.last.sampled)
+	p := &c.last
+	p.sampled, p.clock, p.delay, p.line = sampled, clock, at-sampled-c.breaks, line
+	p.lag = clock - sampled - c.shortGaps - c.run.lost()
 	if c.points++; c.points == 1 {
-		c.start, c.end, c.steady = p, p, p
+		c.start, c.end, c.steady = *p, *p, *p
 	}
 	isEarly := sampled <= 2*lookahead || c.points <= 2*minAhead
 	if isEarly && p.lag < c.start.lag {
-		c.start = p
+		c.start = *p
 	}
 	if since := sampled - c.steady.sampled; since >= spanMicros && math.Abs(p.lag-c.steady.lag) <= since*spanShare/2 {
-		c.steady = p
+		c.steady = *p
 	}
-	c.followEnd(p)
-	c.last = p
+	c.followEnd(p, step)
 }
 
 // followEnd moves the end to a point, unless that is late because of a stall which may still be made up.
-func (c *spanCheck) followEnd(p point) {
+// step is by how much its time has advanced more than the samples.
+func (c *spanCheck) followEnd(p *point, step float64) {
 	isLate := p.delay-c.end.delay > maxJitter
-	isNewStall := !c.isStalled || (p.clock-c.last.clock)-(p.sampled-c.last.sampled) > maxJitter
+	isNewStall := !c.isStalled || step > maxJitter
 	isCatchingUp := p.delay < c.stall.delay-maxJitter
 	isLasting := p.delay > c.stall.delay+maxJitter || p.sampled-c.stall.sampled > lookahead
 	switch {
 	case isLate && (isNewStall || isCatchingUp):
-		c.stall, c.isStalled = p, true
+		c.stall, c.isStalled = *p, true
 	case !isLate, isLasting:
-		c.end, c.isStalled = p, false
+		c.end, c.isStalled = point{p.sampled, p.lag, p.clock, p.delay, p.line}, false // a wider copy would wait for the stores
 	}
 }
 

@@ -66,12 +66,18 @@ func aboveSummary(lines [][]byte) [][]byte {
 
 // withoutSummary leaves out the rows of totals and means that end the data or precede a
 // repeated heading. Such a row is held back, and is data after all if data follow it.
-func (t *Table) withoutSummary(rows iter.Seq[row]) iter.Seq[row] {
-	return func(yield func(row) bool) {
+func (t *Table) withoutSummary(rows iter.Seq[*row]) iter.Seq[*row] {
+	return func(yield func(*row) bool) {
 		var held []row
 		var sum intervalSum
 		begun, labelled := false, false // labelled: rows of data begin with such words
 		for r := range rows {
+			if isSample := t.kind == asVoltages && beginsBare(r.text); isSample && begun && len(held) == 0 { // no rule below applies
+				if !yield(r) {
+					return
+				}
+				continue
+			}
 			label := summaryLabel(r.text)
 			if label == "" && len(r.cells) > 1 && t.times == nil && t.kind == asIntervals {
 				label = summaryLabel(r.cells[len(r.cells)-1]) // "842,mean"
@@ -81,24 +87,24 @@ func (t *Table) withoutSummary(rows iter.Seq[row]) iter.Seq[row] {
 			case r.restart:
 				held, sum = t.skipSummary(held), intervalSum{}
 			case label != "" && len(held) == 0 && !begun && t.labelsNumbers(r.cells): // above the data
-				t.skipSummary([]row{r})
+				t.skipSummary([]row{*r})
 				continue
 			case again || len(held) == maxSummary && r.cells != nil:
 			case r.cells == nil && len(held) > 0:
 				if len(held) < maxSummary {
-					held = append(held, r)
+					held = append(held, *r)
 				}
 				continue
 			case r.cells != nil && (begun && (label != "" && !labelled || t.labelsNumbers(r.cells)) || sum.matches(t, r.cells)):
 				r.text = bytes.Clone(r.text)
 				r.cells = split(nil, r.text, t.separator)
-				held = append(held, r)
+				held = append(held, *r)
 				continue
 			}
-			for _, h := range held {
+			for i, h := range held {
 				if summaryLabel(h.text) != "" && t.labelsNumbers(h.cells) { // a subtotal
 					t.skipSummary([]row{h})
-				} else if labelled = labelled || summaryLabel(h.text) != ""; !yield(h) {
+				} else if labelled = labelled || summaryLabel(h.text) != ""; !yield(&held[i]) {
 					return
 				}
 			}
