@@ -22,20 +22,20 @@ func (f *filter) fiducial(q int64) (index int64, frac, amp int32) {
 // argmax returns the index of the largest sign*x in [lo, hi]. It takes the
 // first of equal values, or the middle of a plateau of three or more.
 func (f *filter) argmax(lo, hi, sign int64) int64 {
-	x, mask := ring(f.x)
-	best, top, run := lo, sign*int64(x[int(lo)&mask]), int64(1)
-	for i := lo + 1; i <= hi; i++ {
-		switch v := sign * int64(x[int(i)&mask]); {
-		case v > top:
-			best, top, run = i, v, 1
-		case v == top && i == best+run:
-			run++
+	x, flip := f.x.between(lo, hi), int32(sign>>1) // ^x reverses the order, as -x does
+	best, top, run := 0, x[0]^flip, 1
+	for i, v := range x {
+		if v^flip > top {
+			best, top = i, v^flip
 		}
+	}
+	for best+run < len(x) && x[best+run] == x[best] {
+		run++
 	}
 	if run >= 3 {
 		best += (run - 1) / 2
 	}
-	return best
+	return lo + int64(best)
 }
 
 // parabola returns the vertex of the least-squares parabola over +-h samples

@@ -57,22 +57,24 @@ type filter struct {
 	mask int64
 	n    int64 // samples taken; the newest is n-1
 
-	x, b, d     []int32
-	box, low, m []int64 // first boxcar, second boxcar (l), integrated squares
-	sumBox      int64   // of the last L x
-	sumLow      int64   // of the last L box
-	sumHigh     int64   // of the last M low
-	sumSquare   int64   // of the last W d^2
-	gain        int64   // M*L*L
-	inverse     uint64  // 2^64/gain, rounded up
+	x, b, d     ring[int32]
+	box, low, m ring[int64] // first boxcar, second boxcar (l), integrated squares
+	sumBox      int64       // of the last L x
+	sumLow      int64       // of the last L box
+	sumHigh     int64       // of the last M low
+	sumSquare   int64       // of the last W d^2
+	gain        int64       // M*L*L
+	inverse     uint64      // 2^64/gain, rounded up
+
+	topB, topD, topM int64 // the largest |b|, |d| and m of the last put
 }
 
 func newFilter(n lengths) filter {
 	gain := n.high * n.low * n.low
 	return filter{
 		lengths: n, mask: n.ring - 1, gain: gain, inverse: math.MaxUint64/uint64(gain) + 1,
-		x: make([]int32, n.ring), b: make([]int32, n.ring), d: make([]int32, n.ring),
-		box: make([]int64, n.ring), low: make([]int64, n.ring), m: make([]int64, n.ring),
+		x: newRing[int32](n.ring), b: newRing[int32](n.ring), d: newRing[int32](n.ring),
+		box: newRing[int64](n.ring), low: newRing[int64](n.ring), m: newRing[int64](n.ring),
 	}
 }
 
@@ -88,77 +90,78 @@ func (f *filter) prime(x int32) {
 	}
 }
 
-// put takes samples in microvolts, |x| <= maxInput, and at most f.run of them.
+// put takes samples in microvolts, |x| <= maxInput. They must be at most f.run, and must not cross
+// the end of the rings. Each stage has its own loop, so that its variables fit the registers.
 func (f *filter) put(samples ...int32) {
 	if f.n == 0 {
 		f.prime(samples[0])
 	}
-	f.lowPass(samples)
-	f.highPass(len(samples))
-	f.integrate(len(samples))
-	f.n += int64(len(samples))
+	at, n := f.n, len(samples)
+	copy(f.x.part(at, n), samples)
+	f.x.mirror(at, n)
+	f.sumBox = movingSum(f.box.part(at, n), samples, f.x.part(at-f.lengths.low, n), f.sumBox)
+	f.box.mirror(at, n)
+	f.sumLow = movingSum(f.low.part(at, n), f.box.part(at, n), f.box.part(at-f.lengths.low, n), f.sumLow)
+	f.low.mirror(at, n)
+	f.highPass(f.b.part(at, n), f.low.part(at, n), f.low.part(at-f.high, n), f.low.part(at-f.high>>1, n))
+	f.b.mirror(at, n)
+	unknown := min(max(4*f.k-at, 0), int64(n)) // their slope stays 0, as it was primed
+	f.differentiate(at+unknown, n-int(unknown))
+	f.d.mirror(at, n)
+	f.integrate(f.m.part(at, n), f.d.part(at, n), f.d.part(at-f.window, n))
+	f.m.mirror(at, n)
+	f.n += int64(n)
 }
 
-// Each stage has a loop of its own, so that its variables fit the processor's registers. The rings
-// hold a stage's delay and a run together. A sample's number may overflow an int of 32 bits,
-// because only its lowest bits give its place in a ring.
-
-func (f *filter) lowPass(samples []int32) {
-	x, mask := ring(f.x)
-	box, low := f.box[:len(x)], f.low[:len(x)]
-	n, length, sumBox, sumLow := int(f.n), int(f.lengths.low), f.sumBox, f.sumLow
-	for _, v := range samples {
-		at, old := n&mask, (n-length)&mask
-		sumBox += int64(v) - int64(x[old])
-		sumLow += sumBox - box[old]
-		x[at], box[at], low[at] = v, sumBox, sumLow
-		n++
+// movingSum writes the sums of a window that samples enter and leave, and returns the last.
+func movingSum[T int32 | int64](out []int64, enter, leave []T, sum int64) int64 {
+	enter, leave = enter[:len(out)], leave[:len(out)]
+	for i := range out {
+		sum += int64(enter[i] - leave[i])
+		out[i] = sum
 	}
-	f.sumBox, f.sumLow = sumBox, sumLow
+	return sum
 }
 
-func (f *filter) highPass(samples int) {
-	low, mask := ring(f.low)
-	b, sum := f.b[:len(low)], f.sumHigh
-	for n, end := int(f.n), int(f.n)+samples; n != end; n++ {
-		sum += low[n&mask] - low[(n-int(f.high))&mask]
-		b[n&mask] = f.scale(8 * (f.high*low[(n-int(f.high>>1))&mask] - sum))
+// highPass subtracts a moving mean from the sample in its middle. The result is that of divRound
+// by the gain: multiplying by the inverse is exact for a dividend below 2^64/gain, and gain is
+// below 2^21.
+func (f *filter) highPass(b []int32, enter, leave, middle []int64) {
+	enter, leave, middle = enter[:len(b)], leave[:len(b)], middle[:len(b)]
+	f.topB = 0
+	for i := range b {
+		f.sumHigh += enter[i] - leave[i]
+		v := f.high*middle[i] - f.sumHigh
+		sign := v >> 63
+		q, _ := bits.Mul64(uint64(min(8*((v^sign)-sign)+f.gain>>1, maxFilter*f.gain)), f.inverse)
+		if int64(q) > f.topB {
+			f.topB = int64(q)
+		}
+		b[i] = int32((int64(q) ^ sign) - sign)
 	}
-	f.sumHigh = sum
 }
 
-// scale returns divRound(v, gain), limited to ±maxFilter. Multiplying by the inverse is exact for a
-// dividend below 2^64/gain (Granlund and Montgomery 1994, theorem 4.2), and gain is below 2^21.
-func (f *filter) scale(v int64) int32 {
-	sign := v >> 63
-	q, _ := bits.Mul64(uint64(min((v^sign)-sign+f.gain>>1, maxFilter*f.gain)), f.inverse)
-	return int32((int64(q) ^ sign) - sign)
-}
-
-func (f *filter) integrate(samples int) {
-	b, mask := ring(f.b)
-	d, m := f.d[:len(b)], f.m[:len(b)]
-	k, window, sum := int(f.k), int(f.window), f.sumSquare
-	unknown := int(min(max(4*f.k-f.n, 0), int64(samples))) // their slope stays 0, as it was primed
-	for n, end := int(f.n)+unknown, int(f.n)+samples; n != end; n++ {
-		slope := b[n&mask] + 2*(b[(n-k)&mask]-b[(n-3*k)&mask]) - b[(n-4*k)&mask]
-		old := int64(d[(n-window)&mask])
-		sum += int64(slope)*int64(slope) - old*old
-		d[n&mask], m[n&mask] = slope, sum
+// differentiate writes the slopes of n samples.
+func (f *filter) differentiate(at int64, n int) {
+	d := f.d.part(at, n)
+	b0, b1, b3, b4 := f.b.part(at, n), f.b.part(at-f.k, n), f.b.part(at-3*f.k, n), f.b.part(at-4*f.k, n)
+	top := int32(0)
+	for i := range d {
+		slope := b0[i] + 2*(b1[i]-b3[i]) - b4[i]
+		d[i], top = slope, max(top, slope, -slope)
 	}
-	f.sumSquare = sum
+	f.topD = int64(top)
 }
 
-// ring returns v with the mask of its places, in a form that spares a loop its bounds checks.
-func ring[T any](v []T) (_ []T, mask int) {
-	_ = v[0]
-	return v, len(v) - 1
-}
-
-// newest returns the places in the rings of the last n samples, which must not wrap around.
-func (f *filter) newest(n int) (from, to int) {
-	from = int((f.n - int64(n)) & f.mask)
-	return from, from + n
+// integrate writes the sums of the squares in a window that slopes enter and leave.
+func (f *filter) integrate(m []int64, enter, leave []int32) {
+	enter, leave = enter[:len(m)], leave[:len(m)]
+	sum, top := f.sumSquare, int64(0)
+	for i := range m {
+		sum += int64(enter[i]-leave[i]) * int64(enter[i]+leave[i])
+		m[i], top = sum, max(top, sum)
+	}
+	f.sumSquare, f.topM = sum, top
 }
 
 // divRound divides and rounds to nearest, halves away from zero; den > 0.
@@ -169,6 +172,21 @@ func divRound(num, den int64) int64 {
 
 // Microvolts converts a count. The product is below 2^55.
 func (c *Config) Microvolts(count int32) int32 {
-	x := divRound(int64(count)*c.NanovoltPerCount, 1000)
-	return int32(min(max(x, -maxInput), maxInput))
+	return microvolts(count, c.NanovoltPerCount)
+}
+
+func microvolts(count int32, nanovoltPerCount int64) int32 {
+	x := divRound(int64(count)*nanovoltPerCount, 1000)
+	if uint64(x+maxInput) > 2*maxInput {
+		return int32(x>>63|1) * maxInput
+	}
+	return int32(x)
+}
+
+// toMicrovolts converts counts.
+func toMicrovolts(out, counts []int32, nanovoltPerCount int64) {
+	out = out[:len(counts)]
+	for i, count := range counts {
+		out[i] = microvolts(count, nanovoltPerCount)
+	}
 }

@@ -29,16 +29,6 @@ type secondStats struct {
 	noSignal         bool // set when the second is complete
 }
 
-// addPeaks raises the second's maxima to those of some samples.
-func (t *secondStats) addPeaks(b, d []int32, m []int64) {
-	topB, topD, topM := t.topB, t.topD, t.topM
-	d, m = d[:len(b)], m[:len(b)]
-	for i := range b {
-		topB, topD, topM = max(topB, abs(int64(b[i]))), max(topD, abs(int64(d[i]))), max(topM, m[i])
-	}
-	t.topB, t.topD, t.topM = topB, topD, topM
-}
-
 // leadCheck detects lead-off, second by second.
 //
 // A saturated or flat lead is off. The detector then stops and relearns its
@@ -71,15 +61,14 @@ type leadCheck struct {
 func (c *leadCheck) put(d *Detector, counts []int32) bool {
 	f := &d.f
 	n := f.n - 1
-	from, to := f.newest(len(counts))
-	at := to - 1
-	low, high := extent(f.x[from:to])
-	if f.n-int64(len(counts)) == c.complete*f.second {
+	at, first := n&f.mask, f.n-int64(len(counts))
+	low, high := extent(f.x.between(first, n))
+	if first == c.complete*f.second {
 		c.now = secondStats{low: low, high: high, railed: c.saturated}
 	}
 	t := &c.now
 	t.low, t.high = min(t.low, low), max(t.high, high)
-	t.addPeaks(f.b[from:to], f.d[from:to], f.m[from:to])
+	t.topB, t.topD, t.topM = max(t.topB, f.topB), max(t.topD, f.topD), max(t.topM, f.topM)
 	c.rail = extendRun(d.isAtRail(counts[0]), c.rail)
 	c.hasLeft = c.hasLeft || max(high-c.clipLevel, c.clipLevel-low) >= waveUV
 	if c.rail == clipRun && c.hasLeft {

@@ -15,7 +15,10 @@ func (l level) threshold(fraction int32) int64 {
 // To limit the effect of artefacts, the peak is capped at twice the level or at
 // the height that most recent seconds reach, whichever is larger.
 func (l *level) addBeat(peak int64, seconds *maxima, weight int32) {
-	updateLevel(&l.signal, min(peak, max(2*l.signal, seconds.largest(5))), weight)
+	if peak > 2*l.signal {
+		peak = min(peak, max(2*l.signal, seconds.largest(5)))
+	}
+	updateLevel(&l.signal, peak, weight)
 }
 
 // updateLevel moves a level towards peak with a weight in 1/256.

@@ -59,24 +59,24 @@ func (j *qualityCheck) begin(n int64) { *j = qualityCheck{from: n, lastSteep: n}
 
 // put processes the newest samples.
 func (j *qualityCheck) put(f *filter, samples int) {
-	from, to := f.newest(samples)
+	first := f.n - int64(samples)
 	if j.seconds < qualitySeconds {
 		sum2, sum4 := j.sum2, j.sum4
-		for _, b := range f.b[from:to] {
+		for _, b := range f.b.part(first, samples) {
 			v := min(abs(int64(b))>>3, kurtosisClip)
 			v *= v
 			sum2, sum4 = sum2+v, sum4+v*v
 		}
 		j.sum2, j.sum4, j.count = sum2, sum4, j.count+int64(samples)
 	}
-	if j.limit == 0 {
+	if j.limit == 0 || f.topD <= j.limit {
 		return
 	}
-	for i, d := range f.d[from:to] {
+	for i, d := range f.d.part(first, samples) {
 		if abs(int64(d)) <= j.limit {
 			continue
 		}
-		if n := f.n - int64(samples-i); 4*(n-j.lastSteep) > f.second {
+		if n := first + int64(i); 4*(n-j.lastSteep) > f.second {
 			j.lastSteep = n
 			j.steeps.add(max(n-2*f.k-f.delay, 0))
 		}

@@ -10,7 +10,7 @@ func TestSteepSlopes(t *testing.T) {
 	j.begin(0)
 	at := func(n int64, slope int32) {
 		f.n = n + 1
-		f.d[n&f.mask] = slope
+		f.d[n&f.mask], f.topD = slope, abs(int64(slope))
 		j.put(&f, 1)
 	}
 	at(900, 5000) // no limit is known yet

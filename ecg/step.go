@@ -52,11 +52,12 @@ func (f *filter) isStep(q int64) bool {
 // steepest returns where in [lo, hi] the raw signal moves most within rise
 // samples, the first of equals, and by how much.
 func (f *filter) steepest(lo, hi, rise int64) (at, jump int64) {
-	x, mask := ring(f.x)
-	size := int64(0)
-	for i, last := lo, min(hi, f.n-1)-rise; i <= last; i++ {
-		if v := int64(x[int(i+rise)&mask] - x[int(i)&mask]); abs(v) > size {
-			at, jump, size = i, v, abs(v)
+	n := int(max(min(hi, f.n-1)-rise-lo+1, 0))
+	before, after := f.x.part(lo, n), f.x.part(lo+rise, n)
+	size := int32(0)
+	for i := range before {
+		if v := after[i] - before[i]; uint32(v+size) > uint32(2*size) { // |v| > size
+			at, jump, size = lo+int64(i), int64(v), max(v, -v)
 		}
 	}
 	return at, jump
@@ -65,17 +66,8 @@ func (f *filter) steepest(lo, hi, rise int64) (at, jump int64) {
 type span struct{ low, high int64 }
 
 // span returns the extremes of the raw signal in [lo, hi].
-func (f *filter) span(lo, hi int64) span { return spanOf(f.x, lo, hi) }
-
-// spanOf returns the extremes of a ring's samples in [lo, hi], where lo <= hi.
-func spanOf(ring []int32, lo, hi int64) span {
-	from := int(lo) & (len(ring) - 1)
-	to := from + int(hi-lo) + 1
-	low, high := extent(ring[from:min(to, len(ring))])
-	if to > len(ring) {
-		least, most := extent(ring[:to-len(ring)])
-		low, high = min(low, least), max(high, most)
-	}
+func (f *filter) span(lo, hi int64) span {
+	low, high := extent(f.x.between(lo, hi))
 	return span{int64(low), int64(high)}
 }
 

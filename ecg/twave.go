@@ -28,20 +28,30 @@ type contour struct {
 
 // contourAt measures the wave whose peak is at a sample of the raw signal.
 func (f *filter) contourAt(index int64) contour {
-	at := func(i int64) int64 { return f.low[min(index+f.lengths.low-1+i, f.n-1)&f.mask] }
+	centre := index + f.lengths.low - 1
+	at := func(i int64) int64 { return f.low[min(centre+i, f.n-1)&f.mask] }
 	step, gain, reach := 2*f.k, f.lengths.low*f.lengths.low, contourMS*f.second/1000
 	scan := func(from, to int64) (s span, slope int64) {
-		last := at(from)
-		s = span{last, last}
-		for i := from + step; i <= to; i += step {
-			v := at(i)
-			s.low, s.high, slope, last = min(s.low, v), max(s.high, v), max(slope, abs(v-last)), v
-		}
+		s, slope = f.scanLow(centre+from, centre+to-(to-from)%step, int(step))
 		return span{s.low / gain, s.high / gain}, slope * f.second / (step * gain)
 	}
 	wave, slope := scan(-reach, reach)
 	behind, _ := scan(behindFromMS*f.second/1000, behindToMS*f.second/1000)
 	return contour{at(0) / gain, at(-reach) / gain, wave.high - wave.low, behind, slope}
+}
+
+// scanLow returns the extremes and the largest change of every step-th low-passed sample in
+// [lo, hi]. The newest sample stands in for later ones.
+func (f *filter) scanLow(lo, hi int64, step int) (s span, change int64) {
+	low := f.low.between(min(lo, f.n-1), min(hi, f.n-1))
+	last, end := low[0], len(low)-1
+	least, most := last, last
+	for i := 0; i < end; {
+		i = min(i+step, end)
+		v := low[i]
+		least, most, change, last = min(least, v), max(most, v), max(change, v-last, last-v), v
+	}
+	return span{least, most}, change
 }
 
 // isTallTWaveOf reports whether w has the shape of a T wave, and rivals the beat before it without being as steep.

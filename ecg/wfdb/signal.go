@@ -19,37 +19,56 @@ const noFormat = 0
 // packing describes how a format packs samples into a word of several bytes.
 type packing struct {
 	bytes, samples int
-	missing        int32                       // stands for an absent sample
-	unpack         func(b []byte, i int) int32 // returns sample i of the words in b
+	missing        int32 // stands for an absent sample
 }
 
-// formats are those of signal(5) in the WFDB Applications Guide.
+// formats are those of signal(5) in the WFDB Applications Guide. [unpack] reads them.
 var formats = map[int]packing{
-	16:  {2, 1, -1 << 15, func(b []byte, i int) int32 { return signed(word(b, 2*i), 16) }},
-	24:  {3, 1, -1 << 23, func(b []byte, i int) int32 { return signed(word(b, 3*i), 24) }},
-	32:  {4, 1, -1 << 31, func(b []byte, i int) int32 { return word(b, 4*i) }},
-	61:  {2, 1, -1 << 15, func(b []byte, i int) int32 { return int32(int16(binary.BigEndian.Uint16(b[2*i:]))) }},
-	80:  {1, 1, -1 << 7, func(b []byte, i int) int32 { return int32(b[i]) - 1<<7 }},
-	160: {2, 1, -1 << 15, func(b []byte, i int) int32 { return word(b, 2*i)&0xffff - 1<<15 }},
-	// Two of 12 bits: the byte in the middle has the high four of both.
-	212: {3, 2, -1 << 11, func(b []byte, i int) int32 {
-		w := word(b, i>>1*3)
-		if i&1 == 1 {
-			w = w>>16&0xff | w>>4&0xf00
+	16: {2, 1, -1 << 15}, 24: {3, 1, -1 << 23}, 32: {4, 1, -1 << 31}, 61: {2, 1, -1 << 15}, 80: {1, 1, -1 << 7},
+	160: {2, 1, -1 << 15}, 212: {3, 2, -1 << 11}, 310: {4, 3, -1 << 9}, 311: {4, 3, -1 << 9},
+}
+
+// unpack fills out with every step-th sample of the words in b, from sample i on.
+func unpack(out []int32, format int, b []byte, i, step int) {
+	each := func(sample func() int32) { // inlined, so that each format has its own loop
+		for k := range out {
+			out[k] = sample()
+			i += step
 		}
-		return signed(w, 12)
-	}},
-	// Three of 10 bits: ten above the lowest bit of each half, and the five highest of both.
-	310: {4, 3, -1 << 9, func(b []byte, i int) int32 {
-		w := word(b, i/3*4)
-		return [3]int32{signed(w>>1, 10), signed(w>>17, 10), w>>27<<5 | w>>11&31}[i%3]
-	}},
-	// Three of 10 bits, one above the other.
-	311: {4, 3, -1 << 9, func(b []byte, i int) int32 { return signed(word(b, i/3*4)>>(i%3*10), 10) }},
+	}
+	switch format {
+	case 16:
+		each(func() int32 { return signed(word(b, 2*i), 16) })
+	case 24:
+		each(func() int32 { return signed(word(b, 3*i), 24) })
+	case 32:
+		each(func() int32 { return word(b, 4*i) })
+	case 61:
+		each(func() int32 { return int32(int16(binary.BigEndian.Uint16(b[2*i:]))) })
+	case 80:
+		each(func() int32 { return int32(b[i]) - 1<<7 })
+	case 160:
+		each(func() int32 { return word(b, 2*i)&0xffff - 1<<15 })
+	case 212: // two of 12 bits: the byte in the middle has the high four of both
+		each(func() int32 {
+			w := word(b, i>>1*3)
+			if i&1 == 0 {
+				return signed(w, 12)
+			}
+			return signed(w>>16&0xff|w>>4&0xf00, 12)
+		})
+	case 310: // three of 10 bits: ten above the lowest bit of each half, and the five highest of both
+		each(func() int32 {
+			w := word(b, i/3*4)
+			return [3]int32{signed(w>>1, 10), signed(w>>17, 10), w>>27<<5 | w>>11&31}[i%3]
+		})
+	case 311: // three of 10 bits, one above the other
+		each(func() int32 { return signed(word(b, i/3*4)>>(i%3*10), 10) })
+	}
 }
 
 // word returns the four bytes from b[at] on, the first as the lowest.
-func word(b []byte, at int) int32 { return int32(binary.LittleEndian.Uint32(b[at : at+4])) }
+func word(b []byte, at int) int32 { return int32(binary.LittleEndian.Uint32(b[at : at+4 : at+4])) }
 
 // signed sign-extends the lowest bits of v.
 func signed(v int32, bits int) int32 { return v << (32 - bits) >> (32 - bits) }
@@ -93,6 +112,7 @@ const wordsPerRead = 1 << 14
 // unpacker takes the samples of one signal out of the frames of its file.
 type unpacker struct {
 	packing
+	format       int
 	in           io.ReaderAt
 	mine, others int // values in a frame
 	taken        int // of mine, in this frame
@@ -109,6 +129,7 @@ func (r *Record) unpacker(signal int, file io.ReaderAt) *unpacker {
 	from, to := r.signalsInFile(signal)
 	return &unpacker{
 		packing: formats[s.Format],
+		format:  s.Format,
 		in:      io.NewSectionReader(file, s.Offset, maxFile),
 		mine:    s.perFrame(),
 		others:  samplesPerFrame(r.Signals[from:to]) - s.perFrame(),
@@ -142,15 +163,19 @@ func (u *unpacker) read(out []int32) ([]int32, error) {
 			return nil, err
 		}
 	}
-	n, next, taken := 0, u.next, u.taken
-	for ; n < len(out) && next < u.held; n++ {
-		out[n] = u.unpack(u.buffer, next)
-		next, taken = next+1, taken+1
-		if taken == u.mine {
-			next, taken = next+u.others, 0
+	n := 0
+	for n < len(out) && u.next < u.held {
+		step, left := 1, u.mine-u.taken // the rest of the frame
+		if u.mine == 1 {
+			step, left = 1+u.others, len(out) // or one sample of many frames
+		}
+		part := out[n:][:min(len(out)-n, left, (u.held-u.next-1)/step+1)]
+		unpack(part, u.format, u.buffer, u.next, step)
+		n, u.next, u.taken = n+len(part), u.next+len(part)*step, (u.taken+len(part))%u.mine
+		if u.mine > 1 && u.taken == 0 {
+			u.next += u.others
 		}
 	}
-	u.next, u.taken = next, taken
 	return out[:n], nil
 }
 
@@ -175,9 +200,7 @@ func (r *Record) readFile(signal int, to receiver) error {
 		if err != nil {
 			return fmt.Errorf("read signal %s: %w", path, err)
 		}
-		for _, v := range block[:min(max(summed-done, 0), int64(len(block)))] {
-			sum += int16(v)
-		}
+		sum += checksum(block[:min(max(summed-done, 0), int64(len(block)))])
 		done += int64(len(block))
 		if err := low.put(block); err != nil {
 			return err
@@ -193,6 +216,13 @@ func (r *Record) readFile(signal int, to receiver) error {
 		r.warn(checksumWarning(signal))
 	}
 	return nil
+}
+
+func checksum(counts []int32) (sum int16) {
+	for _, v := range counts {
+		sum += int16(v)
+	}
+	return sum
 }
 
 func checksumWarning(signal int) string {

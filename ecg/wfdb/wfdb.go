@@ -348,9 +348,7 @@ func (r *Record) Beats(signal int, startUs int64, t ecg.Tuning, sink ecg.Sink) e
 	err = r.scanBlocks(signal, receiver{
 		samples: func(counts []int32) error {
 			upright = append(upright[:0], counts...)
-			for i, c := range upright {
-				upright[i] = s.upright(int64(c)) >> shift
-			}
+			s.setUpright(upright, shift)
 			return line.PutAll(upright, sink)
 		},
 		gap: func(n int64) error { return line.Gap(n, sink) },
@@ -364,4 +362,9 @@ func (r *Record) Beats(signal int, startUs int64, t ecg.Tuning, sink ecg.Sink) e
 	return nil
 }
 
-func saturate(x int64) int32 { return int32(min(max(x, math.MinInt32), math.MaxInt32)) }
+func saturate(x int64) int32 {
+	if x == int64(int32(x)) {
+		return int32(x)
+	}
+	return int32(x>>63) ^ math.MaxInt32
+}
