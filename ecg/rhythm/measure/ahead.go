@@ -58,8 +58,8 @@ func (w *Window) cutAhead(a *Ahead) {
 	if !a.Visible {
 		return
 	}
-	wave := w.cut(w.centre(a.Beat.Position))
-	v := wave.part(pFrom-2, pTo+1)
+	var v [pLen + 3]int32
+	w.interpolate(v[:], w.centre(a.Beat.Position)+(pFrom-2)*One)
 	for k := a.from; k < a.to; k++ {
 		a.slope[k] = int64(v[k+3] - v[k])
 	}
@@ -109,15 +109,16 @@ func (s *slopeSum) meanWithout(a *Ahead) (mean [pLen]int64) {
 // slope of a parabola is such a line.
 func aroundTrend(a, b []int64) int64 {
 	n := int64(len(a))
-	var product, sumA, sumB, momentA, momentB, norm int64
-	for i := range n {
-		at := 2*i + 1 - n // half samples from the middle
+	var product, sumA, sumB, momentA, momentB int64
+	b = b[:len(a)]
+	at, norm := 1-n, n*(n*n-1)/3 // half samples from the middle, and the sum of their squares
+	for i := range a {
 		product += a[i] * b[i]
 		sumA += a[i]
 		sumB += b[i]
 		momentA += at * a[i]
 		momentB += at * b[i]
-		norm += at * at
+		at += 2
 	}
 	return product - sumA*sumB/n - momentA*momentB/norm
 }

@@ -1,5 +1,7 @@
 package measure
 
+import "slices"
+
 // BeatFeatures is the number of features of a beat.
 const BeatFeatures = 43
 
@@ -69,6 +71,7 @@ func (r *reference) compare(s *shape) comparison {
 // deviation returns the standard deviation of a − b.
 func deviation(a, b []int32) int64 {
 	var sum, energy int64
+	b = b[:len(a)]
 	for i := range a {
 		d := int64(a[i] - b[i])
 		sum, energy = sum+d, energy+d*d
@@ -88,23 +91,34 @@ func (w *Window) timeBeats() {
 		beats[0].before = max(beats[0].after, minRR)
 		beats[n-1].after = beats[n-1].before
 	}
-	for i := range beats { // the mean of two intervals is that of the underlying rhythm in bigeminy, too
-		beats[i].pace = w.rankNear(i, 8, 50, func(b *Beat) int32 { return (b.before + b.after) / 2 })
+	// The mean of two intervals is that of the underlying rhythm in bigeminy, too.
+	for i, pace := range w.ranksNear(8, 50, func(b *Beat) int32 { return (b.before + b.after) / 2 }) {
+		beats[i].pace = pace
 	}
 }
 
-// rankNear returns a percentile of a value among beat i and up to 8 neighbours on each side.
-func (w *Window) rankNear(i, reach, percent int, value func(*Beat) int32) int32 {
+// ranksNear returns a percentile of a value among each beat and up to 8 neighbours on each side.
+func (w *Window) ranksNear(reach, percent int, value func(*Beat) int32) []int32 {
+	ranks := make([]int32, len(w.Beats))
 	var sorted [17]int32
 	n := 0
-	for k := max(0, i-reach); k < min(len(w.Beats), i+reach+1); k++ {
-		v, j := value(&w.Beats[k]), n
-		for ; j > 0 && sorted[j-1] > v; j-- {
-			sorted[j] = sorted[j-1]
+	for i := -reach; i < len(ranks); i++ {
+		if i > reach {
+			j := slices.Index(sorted[:n], value(&w.Beats[i-reach-1]))
+			n = j + copy(sorted[j:], sorted[j+1:n])
 		}
-		sorted[j], n = v, n+1
+		if i+reach < len(ranks) {
+			v, j := value(&w.Beats[i+reach]), n
+			for ; j > 0 && sorted[j-1] > v; j-- {
+				sorted[j] = sorted[j-1]
+			}
+			sorted[j], n = v, n+1
+		}
+		if i >= 0 {
+			ranks[i] = sorted[n*percent/100]
+		}
 	}
-	return sorted[n*percent/100]
+	return ranks
 }
 
 // describeBeats compares every beat with the dominant one and with its neighbours.
@@ -122,11 +136,13 @@ func (w *Window) describeBeats(shapes []*shape, clusters []cluster) {
 	}
 	w.markPWaves(shapes, ref)
 	dominantP := w.dominantP()
+	differs := w.ranksNear(5, 20, func(b *Beat) int32 { return b.relative.differs })
+	width := w.ranksNear(5, 20, func(b *Beat) int32 { return b.relative.width })
 	for i := range clusters {
 		c := &clusters[i]
 		shared := w.clusterFeatures(c, ref)
 		for _, k := range c.members {
-			own := w.beatFeatures(k, shapes[k], ref)
+			own := w.beatFeatures(k, shapes[k], ref, differs[k], width[k])
 			store(w.Beats[k].Features[:], own[:], shared[:], []int32{dominantP, ref.width})
 		}
 	}
@@ -152,7 +168,7 @@ func (w *Window) dominantP() int32 {
 	return sum / n
 }
 
-func (w *Window) beatFeatures(i int, s *shape, ref *reference) [29]int32 {
+func (w *Window) beatFeatures(i int, s *shape, ref *reference, differsNear, widthNear int32) [29]int32 {
 	b, r := &w.Beats[i], &w.Beats[i].relative
 	previous, next := &w.Beats[max(i-1, 0)], &w.Beats[min(i+1, len(w.Beats)-1)]
 	return [...]int32{
@@ -163,18 +179,19 @@ func (w *Window) beatFeatures(i int, s *shape, ref *reference) [29]int32 {
 		// The timing.
 		b.early(), ln(b.after) - ln(b.pace), ln(b.before+b.after) - ln(b.pace), ln(b.before) - ln(ref.rr),
 		// The surroundings: in noise the neighbours differ from the dominant beat, too.
-		distance(b.Twin), distance(previous.Like), distance(next.Like),
-		w.rankNear(i, 5, 20, func(b *Beat) int32 { return b.relative.differs }),
-		w.rankNear(i, 5, 20, func(b *Beat) int32 { return b.relative.width }),
+		distance(b.Twin), distance(previous.Like), distance(next.Like), differsNear, widthNear,
 		w.activity(b.Position-40, b.Position-14) - ln(s.steep), w.activity(b.Position+14, b.Position+50) - ln(s.steep),
 	}
 }
 
 // activity returns the logarithm of the mean magnitude of the curvature, which noise raises and a T wave does not.
+// It takes up to 36 samples.
 func (w *Window) activity(from, to int) int32 {
 	var sum int32
-	for i := from; i < to; i++ {
-		sum += abs(w.sample(i+2) - 2*w.sample(i) + w.sample(i-2))
+	var edge [40]int32
+	v := (*[len(edge)]int32)(w.stretch(from-2, edge[:]))
+	for i := range min(to-from, len(edge)-4) {
+		sum += abs(v[i+4] - 2*v[i+2] + v[i])
 	}
 	return ln(sum) - ln(to-from)
 }

@@ -57,8 +57,11 @@ func nearest(s *shape, all []cluster, open []int) (index, shift int) {
 
 func (c *cluster) add(beat int, s *shape, shift int) {
 	c.members = append(c.members, beat)
-	for i := range c.sum {
-		c.sum[i] += s.wave[clamp(i+shift, 0, len(c.sum)-1)]
+	var padded [len(s.wave) + 2]int32 // the shift is at most one sample
+	copy(padded[1:], s.wave[:])
+	padded[0], padded[len(padded)-1] = s.wave[0], s.wave[len(s.wave)-1]
+	for i, x := range (*waveform)(padded[1+shift:]) {
+		c.sum[i] += x
 	}
 	if n := len(c.members); n&(n-1) == 0 || n%16 == 0 {
 		c.average()

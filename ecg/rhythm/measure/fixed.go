@@ -1,6 +1,9 @@
 package measure
 
-import "math/bits"
+import (
+	"math"
+	"math/bits"
+)
 
 // One is 1.0 in the fixed-point format of features and scores.
 const One = 256
@@ -29,14 +32,14 @@ func sqrt(x int64) int64 {
 	if x <= 0 {
 		return 0
 	}
-	r := int64(1) << ((bits.Len64(uint64(x)) + 1) / 2)
-	for {
-		next := (r + x/r) / 2
-		if next >= r {
-			return r
-		}
-		r = next
+	r := uint64(math.Sqrt(float64(x))) // only an estimate, so its rounding changes no result
+	for r*r > uint64(x) {
+		r--
 	}
+	for (r+1)*(r+1) <= uint64(x) {
+		r++
+	}
+	return int64(r)
 }
 
 // normalise writes v without its mean and with the length Unit to out; a constant v gives zeros.
@@ -47,8 +50,10 @@ func normalise(out []int16, v []int32) {
 	}
 	n := int64(len(v))
 	scale := (Unit << 24) / (sqrt(n*(n*energy-sum*sum)) + 1)
+	gain, offset := n*scale, 1<<23-sum*scale
+	out = out[:len(v)]
 	for i, x := range v {
-		out[i] = int16(((n*int64(x)-sum)*scale + 1<<23) >> 24)
+		out[i] = int16((int64(x)*gain + offset) >> 24)
 	}
 }
 
@@ -73,6 +78,13 @@ func coarse(r int32) int32 { return r / (Unit / One) }
 func abs[T int | int32 | int64](x T) T { return max(x, -x) }
 
 func clamp[T int | int32 | int64](x, low, high T) T { return min(max(x, low), high) }
+
+// Pack returns two numbers as one. A multiple of it, or a sum of such multiples, holds the results
+// for both, so one multiplication does the work of two.
+func Pack(low, high int32) int64 { return int64(low) + int64(high)<<32 }
+
+// Unpack returns both results of a calculation with numbers from [Pack]. Each must fit 32 bits.
+func Unpack(pair int64) (low, high int32) { return int32(pair), int32((pair + 1<<31) >> 32) }
 
 func floorDiv(x, by int64) int64 {
 	if x < 0 {

@@ -10,23 +10,46 @@ type autocorrelation struct{ product, energy [lags]int64 }
 func (a *autocorrelation) measure(v *[Hz + 2*margin]int32) {
 	const n = (Hz + 1) / 2
 	var halved [lags + n]int64
+	var pairs [lagGroup + lags + 2*maxProducts]int64 // pairs[lagGroup+k] has halved[k] and the one before it
+	last := int32(0)
 	for k := range halved {
 		i := margin + 2*(k-lags) + lags // centred: the products reach equally far back and ahead
-		halved[k] = int64(v[i-1]+2*v[i]+v[i+1]) >> 2
+		x := (v[i-1] + 2*v[i] + v[i+1]) >> 2
+		halved[k], pairs[lagGroup+k], last = int64(x), Pack(x, last), x
 	}
-	own := (*[n]int64)(halved[lags:])
-	for lag := 0; lag < lags; lag += 4 { // four lags share one pass
-		delayed := (*[n + 3]int64)(halved[lags-lag-3:])
-		var s0, s1, s2, s3 int64
-		for k, x := range own {
-			s0, s1, s2, s3 = s0+x*delayed[k+3], s1+x*delayed[k+2], s2+x*delayed[k+1], s3+x*delayed[k]
+	var products [lags + lagGroup]int64
+	for from := lags; from < len(halved); from += maxProducts {
+		own := halved[from:min(from+maxProducts, len(halved))]
+		for lag := 0; lag < lags; lag += lagGroup {
+			addProducts((*[lagGroup]int64)(products[lag:]), own, (*[maxProducts + lagGroup - 2]int64)(pairs[from-lag+2:]))
 		}
-		a.product[lag], a.product[lag+1], a.product[lag+2], a.product[lag+3] = s0, s1, s2, s3
 	}
+	a.product = [lags]int64(products[:])
 	a.energy[0] = a.product[0]
 	for lag := 1; lag < lags; lag++ {
 		added, gone := halved[lags-lag], halved[lags-lag+n]
 		a.energy[lag] = a.energy[lag-1] + added*added - gone*gone
+	}
+}
+
+const (
+	lagGroup    = 8  // lags that share one pass
+	maxProducts = 32 // of two samples, whose sum fits 32 bits
+
+	_ int32 = maxProducts * maxAmplitude * maxAmplitude
+)
+
+// addProducts adds the inner products of own with its copies at eight successive lags. The pairs
+// of delayed begin with that of the last two lags.
+func addProducts(sums *[lagGroup]int64, own []int64, delayed *[maxProducts + lagGroup - 2]int64) {
+	var s0, s1, s2, s3 int64
+	for k, x := range own[:min(len(own), maxProducts)] {
+		s0, s1, s2, s3 = s0+x*delayed[k+6], s1+x*delayed[k+4], s2+x*delayed[k+2], s3+x*delayed[k]
+	}
+	for i, s := range [...]int64{s0, s1, s2, s3} {
+		low, high := Unpack(s)
+		sums[2*i] += int64(low)
+		sums[2*i+1] += int64(high)
 	}
 }
 

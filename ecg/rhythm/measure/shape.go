@@ -61,35 +61,57 @@ func (w *Window) detect(at int64) detection {
 
 func (w *Window) sample(i int) int32 { return w.Signal[clamp(i, 0, samples-1)] }
 
+// stretch returns as many samples from a position on as edge holds. It copies them to edge if they
+// reach beyond an end of the window.
+func (w *Window) stretch(from int, edge []int32) []int32 {
+	if from >= 0 && from+len(edge) <= samples {
+		return w.Signal[from : from+len(edge)]
+	}
+	for k := range edge {
+		edge[k] = w.sample(from + k)
+	}
+	return edge
+}
+
 // centre returns the centroid of the slope's energy near an R peak, in 1/One samples. Unlike the peak,
 // it does not jump between the R and the S wave.
 func (w *Window) centre(position int) (centre int) {
+	var edge [25]int32
 	for range 2 {
+		v := (*[len(edge)]int32)(w.stretch(position-12, edge[:]))
 		sum, moment := int64(1), int64(0)
 		for k := -11; k <= 11; k++ {
-			d := int64(w.sample(position+k+1) - w.sample(position+k-1))
+			d := int64(v[k+13] - v[k+11])
 			sum, moment = sum+d*d, moment+d*d*int64(k)
 		}
 		centre = position*One + int(moment*One/sum)
-		position = (centre + One/2) >> 8
+		nearest := (centre + One/2) >> 8
+		if nearest == position { // the second round would find the same
+			break
+		}
+		position = nearest
 	}
 	return centre
 }
 
-// cut returns the waveform around a centre, by cubic (Catmull-Rom) interpolation.
+// cut returns the waveform around a centre.
 func (w *Window) cut(centre int) (v waveform) {
-	t := int32(centre & (One - 1))
+	w.interpolate(v[:], centre+(pFrom-maxShift-1)*One)
+	return v
+}
+
+// interpolate fills out, at most a waveform, with the signal from a position in 1/One samples on.
+// The interpolation is cubic (Catmull-Rom).
+func (w *Window) interpolate(out []int32, from int) {
+	t := int32(from & (One - 1))
 	t2, t3 := t*t/One, t*t*t/(One*One)
 	c0, c2, c3 := -t3+2*t2-t, -3*t3+4*t2+t, t3-t2
 	c1 := 2*One - c0 - c2 - c3
-	first := centre>>8 + pFrom - maxShift - 1
-	a, b, c := w.sample(first-1), w.sample(first), w.sample(first+1)
-	for i := range v {
-		d := w.sample(first + i + 2)
-		v[i] = (c0*a + c1*b + c2*c + c3*d + One) >> 9
-		a, b, c = b, c, d
+	var edge [len(waveform{}) + 3]int32
+	v := (*[len(edge)]int32)(w.stretch(from>>8-1, edge[:]))
+	for i := range min(len(out), len(waveform{})) {
+		out[i] = (c0*v[i] + c1*v[i+1] + c2*v[i+2] + c3*v[i+3] + One) >> 9
 	}
-	return v
 }
 
 func newShape(v waveform) shape {

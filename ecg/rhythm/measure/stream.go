@@ -41,13 +41,15 @@ type buffer struct {
 }
 
 func (b *buffer) set(sample int64, change int16, removed, sharp int32, flat bool) {
-	if sample < b.first || sample >= b.first+samples {
+	if uint64(sample-b.first) >= samples {
 		return
 	}
-	i := int(sample - b.first)
+	i := uint32(sample - b.first)
 	b.changes[i] = change
 	b.hum[i/Hz] += min(removed, 1<<20)
-	b.flat[i/Hz] = b.flat[i/Hz] || flat
+	if flat {
+		b.flat[i/Hz] = true
+	}
 	b.sharp[i/sharpSamples] = max(b.sharp[i/sharpSamples], int16(min(sharp, math.MaxInt16)))
 }
 
@@ -82,12 +84,14 @@ type Stream struct {
 
 	epoch   int64   // the one that signal holds
 	sampled [2]bool // it, and the next one, have a sample
+
+	notedUntil int64 // an earlier sample changes neither
 }
 
 // NewStream returns a stream that calls emit with the window of each epoch that has a sample.
 func NewStream(rateMilliHz int64, emit func(*Window)) *Stream {
 	const jitter = 50_000 // µs, by which an estimated clock may be corrected
-	return &Stream{emit: emit, maxStep: jitter + 2000*second/max(rateMilliHz, 50_000), last: -maxTime, epoch: -maxTime / (Epoch * second)}
+	return &Stream{emit: emit, maxStep: jitter + 2000*second/max(rateMilliHz, 50_000), last: -maxTime, notedUntil: -maxTime, epoch: -maxTime / (Epoch * second)}
 }
 
 // Put takes the next sample. It drops one that is not later than the last, as after a clock was set back.
@@ -95,16 +99,8 @@ func (s *Stream) Put(at int64, microvolts int32) {
 	if at <= s.last || at > maxTime {
 		return
 	}
-	if at >= s.end()+After*second {
-		s.Flush(at - After*second)
-		if at >= s.end()+After*second {
-			s.moveTo(floorDiv(at, Epoch*second))
-		}
-	}
-	if at >= s.end() {
-		s.sampled[1] = true
-	} else if at >= s.end()-Epoch*second {
-		s.sampled[0] = true
+	if at >= s.notedUntil {
+		s.noteTime(at)
 	}
 	value := int64(clamp(microvolts, -maxInput, maxInput))
 	if s.in.running && at-s.last <= s.maxStep {
@@ -113,6 +109,21 @@ func (s *Stream) Put(at int64, microvolts int32) {
 		s.in.start(at, value)
 	}
 	s.last = at
+}
+
+// noteTime emits the epochs that a sample completes, and records the one in which it lies.
+func (s *Stream) noteTime(at int64) {
+	if at >= s.end()+After*second {
+		s.Flush(at - After*second)
+		if at >= s.end()+After*second {
+			s.moveTo(floorDiv(at, Epoch*second))
+		}
+	}
+	if at >= s.end() {
+		s.sampled[1], s.notedUntil = true, s.end()+After*second
+	} else if at >= s.end()-Epoch*second {
+		s.sampled[0], s.notedUntil = true, s.end()
+	}
 }
 
 // Break says that samples are missing before the next one.
@@ -141,7 +152,7 @@ func (s *Stream) Flush(until int64) {
 func (s *Stream) end() int64 { return (s.epoch + 1) * Epoch * second }
 
 func (s *Stream) moveTo(epoch int64) {
-	s.epoch = epoch
+	s.epoch, s.notedUntil = epoch, -maxTime
 	s.signal.moveTo(epoch)
 	old, _ := slices.BinarySearchFunc(s.beats, s.signal.first*Step, func(b ecg.Beat, at int64) int { return cmp.Compare(b.At, at) })
 	s.beats = slices.Delete(s.beats, 0, old)

@@ -35,9 +35,10 @@ func (w *Window) Time(position int) int64 {
 }
 
 func newWindow(epoch int64, b *buffer, beats []ecg.Beat, dominant *Template) *Window {
-	w := &Window{Epoch: epoch, Raw: make([]int32, samples), Seconds: make([]Second, Seconds), sharp: b.sharp}
+	raw := new([samples + 2*baselineWidth]int32)
+	w := &Window{Epoch: epoch, Raw: raw[baselineWidth:][:samples:samples], Seconds: make([]Second, Seconds), sharp: b.sharp}
 	w.restore(b)
-	w.Signal = removeBaseline(w.Raw)
+	w.Signal = removeBaseline(raw)
 	w.markDead(b)
 	shapes := w.cutBeats(beats, &b.sharp, dominant)
 	clusters := w.clusterBeats(shapes)
@@ -66,24 +67,29 @@ func (w *Window) restore(b *buffer) {
 	}
 }
 
-// removeBaseline subtracts a triangular moving average of one second.
-func removeBaseline(raw []int32) []int32 {
-	const half, width = 31, 63
-	out := make([]int32, len(raw))
-	at := func(i int) int64 {
-		if uint(i) >= uint(len(raw)) {
-			i = clamp(i, 0, len(raw)-1)
-		}
-		return int64(raw[i] - raw[0])
+// baselineWidth is that of the two moving means that make the baseline, in samples.
+const baselineWidth = 63
+
+// removeBaseline subtracts a triangular moving average of one second. It overwrites a margin of
+// baselineWidth at each end of raw.
+func removeBaseline(raw *[samples + 2*baselineWidth]int32) []int32 {
+	const width = baselineWidth
+	first := raw[width]
+	for i := range width {
+		raw[i], raw[width+samples+i] = first, raw[width+samples-1]
 	}
 	var slope, sum int64 // the second difference of the triangle is three impulses
-	for i := -2 * half; i < len(raw); i++ {
-		slope += at(i+2*half) - 2*at(i-1) + at(i-2*half-2)
-		if sum += slope; i >= 0 {
-			out[i] = int32(clamp(at(i)-sum/(width*width), -maxAmplitude, maxAmplitude))
-		}
+	for _, x := range raw[width : 2*width-1] {
+		slope += int64(x - first)
+		sum += slope
 	}
-	return out
+	out, older := new([samples]int32), first
+	for i := range out {
+		slope += int64(raw[i+2*width-1] - 2*raw[i+width-1] + older)
+		sum, older = sum+slope, raw[i]
+		out[i] = int32(clamp(int64(raw[i+width]-first)-sum/(width*width), -maxAmplitude, maxAmplitude))
+	}
+	return out[:]
 }
 
 // markDead finds the seconds in which the electrodes deliver no ECG.

@@ -27,7 +27,7 @@ func writeNetwork(b *bytes.Buffer, name string, n rhythm.Network) {
 	for _, u := range n.Units {
 		fmt.Fprintf(b, "{Output: %d, Bias: %d, Weights: %s},\n", u.Output, u.Bias, literal(u.Weights))
 	}
-	b.WriteString("},\n},\n")
+	b.WriteString("},\n}.Packed(),\n")
 }
 
 func literal(v []int16) string {

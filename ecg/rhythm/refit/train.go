@@ -13,8 +13,8 @@ import (
 // logistic loss. Weight decay and noise on the inputs keep it from learning single patients.
 const (
 	members    = 3
-	hidden     = 2 * rhythm.UnitGroup // units of each member
-	draws      = 250_000              // examples that each member sees
+	hidden     = rhythm.UnitGroup // units of each member
+	draws      = 250_000          // examples that each member sees
 	batch      = 50
 	firstRate  = 0.01 // the learning rate falls from here to 0
 	decay      = 1.5e-3
@@ -158,7 +158,7 @@ func (e *examples) train() (n rhythm.Network) {
 			n.Units = append(n.Units, roundUnit(weights, *output/members, scales))
 		}
 	}
-	return n
+	return n.Packed()
 }
 
 func roundUnit(weights []float64, output float64, scales []scale) rhythm.Unit {
