@@ -147,19 +147,18 @@ func detect(r *file.Recording, t ecg.Tuning, put func(detectedBeat) error, a *an
 		},
 		Second: func(int64) error { d.observed++; return nil },
 	}
-	if a != nil {
-		sink = a.attach(r.ECG.Rate(r.Signal), r.ECG.Length(r.Signal), sink)
-	}
 	var err error
-	d.poorLead, err = r.DetectBeats(0, t, sink)
+	if a == nil {
+		d.poorLead, err = r.DetectBeats(0, t, sink)
+	} else {
+		d.poorLead, err = a.readECG(r, t, sink)
+		d.ventricular = a.countVentricular()
+	}
 	if putErr != nil {
 		return nil, putErr
 	}
 	if err != nil {
 		return nil, badInput(err, "statnet ecg detect --help")
-	}
-	if a != nil {
-		d.ventricular = a.endSamples()
 	}
 	return d, nil
 }
