@@ -134,7 +134,11 @@ func (q *bunchQueue) pass(n int) {
 	for i < n {
 		b := &q.bunches[i]
 		q.level += float64(drift * q.period * (b.row - q.row))
-		if q.row = b.row; b.floor-q.level > d.noise(b, len(q.bunches)-i) {
+		mayRise := b.floor-q.level > q.period/2 // no noise is less
+		if mayRise && d.all == nil {
+			q.rankDelays(&d)
+		}
+		if q.row = b.row; mayRise && b.floor-q.level > d.noise(b, len(q.bunches)-i) {
 			sortDelays()
 			i = q.passRise(i, d)
 			continue

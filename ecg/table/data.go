@@ -53,7 +53,7 @@ func (t *Table) data(yield func([][]byte) bool) {
 	if t.reversed {
 		rows = t.backwards(rows)
 	}
-	restart, flagged := false, false
+	restart, flagged, hasLabels := false, false, t.hasLabels()
 	for r := range rows {
 		if r.restart {
 			t.warn("%s repeats the heading; the parts are read as one recording", t.where(r.line))
@@ -61,7 +61,7 @@ func (t *Table) data(yield func([][]byte) bool) {
 			continue
 		}
 		if r.cells != nil {
-			if !t.admits(r.cells) {
+			if (hasLabels || len(r.cells) > t.width) && !t.admits(r.cells) {
 				continue
 			}
 			if r.blanks > 0 && t.rows > 0 && !restart {

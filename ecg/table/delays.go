@@ -15,7 +15,7 @@ type delays struct {
 	stall      float64   // the longest that a backlog shows; 0 without one
 	size       float64   // samples of a usual bunch
 	stamps     float64   // its rows with a time
-	all        []float64 // the delays; [bunchQueue.pass] sorts them at the first rise
+	all        []float64 // the delays, or nil before [bunchQueue.rankDelays]; sorted at the first rise
 	mostStamps int       // of a bunch, if one has several
 	recovery   int       // the most bunches in a row with more than the usual delay
 	stepsBack  bool      // a time precedes the one above it
@@ -45,18 +45,25 @@ func (q *bunchQueue) measureDelays() delays {
 	if float64(largest) > 1.5*d.size {
 		d.stall = float64(largest) * q.period
 	}
+	if d.usual = q.period / 2; !areSingle || d.longest > d.usual || q.period > 2*slight { // else only a rise needs more
+		q.rankDelays(&d)
+	}
+	return d
+}
+
+// rankDelays completes d with the figures that depend on the median delay.
+func (q *bunchQueue) rankDelays(d *delays) {
 	d.all = q.figures(func(b *bunch) float64 { return b.lag - b.floor })
 	d.usual = selectMedian(d.all) + float64(q.period/2)
 	if d.size > 1 { // a bunch has a sample more or less by chance
 		d.usual += q.period
 	}
-	for i, run := 0, 0; i < len(q.bunches) && d.longest > d.usual; i++ {
+	for i, run := 0, 0; i < len(q.bunches); i++ {
 		if run++; q.bunches[i].lag-q.bunches[i].floor <= d.usual {
 			run = 0
 		}
 		d.recovery = max(d.recovery, run)
 	}
-	return d
 }
 
 // figures returns a figure of each bunch. The result is valid until the next call.

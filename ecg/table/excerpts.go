@@ -29,7 +29,7 @@ func ReadExcerpts(r io.Reader, o Options) (*Excerpts, error) {
 		return nil, err
 	}
 	e := &Excerpts{}
-	readSections(withoutRepeats(l.all), o, e.add)
+	readSections(&l, o, e.add)
 	return e, nil
 }
 

@@ -139,6 +139,11 @@ func (c *labelCount) groups(rows int) bool {
 	return n > 1 && (n < maxLabels && 3*n <= rows || 5*c.changes <= rows)
 }
 
+// hasLabels reports whether [Table.admits] may find anything in rows that are no wider than usual.
+func (t *Table) hasLabels() bool {
+	return t.Intervals() || t.labelsECG || t.kindLabel != nil || len(t.tags)+len(t.vacant) > 0
+}
+
 // admits reports whether a row belongs to the chosen series, and tallies its
 // other cells.
 func (t *Table) admits(cells [][]byte) bool {
@@ -153,9 +158,6 @@ func (t *Table) admits(cells [][]byte) bool {
 		if hasCell(cells, tag.place) {
 			t.tally.seen[i].add(cells[tag.place])
 		}
-	}
-	if !t.Intervals() && len(cells) <= t.width && len(t.vacant) == 0 { // no cell is a label or stray
-		return true
 	}
 	for p, cell := range cells {
 		if len(cell) == 1 && t.Intervals() {

@@ -22,6 +22,7 @@ const maxLine = 1 << 16
 // encodings and UTF-16 with a byte order mark, with any line ending.
 type lines struct {
 	in      *bufio.Reader
+	rest    []byte // of its buffer, behind the line that [lines.all] yields
 	lineEnd byte
 	line    int    // number of the last one
 	err     error  // the first fault; no line follows it
@@ -80,12 +81,18 @@ func firstLines(head []byte, lineEnd byte, whole bool) [][]byte {
 func (l *lines) all(yield func([]byte) bool) {
 	for l.err == nil {
 		buffered, _ := l.in.Peek(l.in.Buffered()) // a call for each line would take longer than the line
-		rest, goesOn := buffered, true
-		for end := bytes.IndexByte(rest, l.lineEnd); end >= 0 && goesOn; end = bytes.IndexByte(rest, l.lineEnd) {
-			l.line++
-			goesOn, rest = yield(trimLine(rest[:end])) && l.err == nil, rest[end+1:]
+		goesOn := true
+		for l.rest = buffered; goesOn; {
+			end := bytes.IndexByte(l.rest, l.lineEnd)
+			if end < 0 {
+				break
+			}
+			line := l.rest[:end]
+			l.line, l.rest = l.line+1, l.rest[end+1:]
+			goesOn = yield(trimLine(line)) && l.err == nil
 		}
-		if _, _ = l.in.Discard(len(buffered) - len(rest)); !goesOn {
+		_, _ = l.in.Discard(len(buffered) - len(l.rest))
+		if l.rest = nil; !goesOn {
 			return
 		}
 		line, err := l.in.ReadSlice(l.lineEnd)
@@ -103,6 +110,25 @@ func (l *lines) all(yield func([]byte) bool) {
 			l.refuse("%w", err)
 		}
 	}
+}
+
+// skipRows passes over the next buffered lines that begin with a whole number, and returns how many they are.
+func (l *lines) skipRows() (n int) {
+	rest := l.rest
+	for ; beginsWhole(rest); n++ {
+		end := bytes.IndexByte(rest, l.lineEnd)
+		if end < 0 {
+			break
+		}
+		rest = rest[end+1:]
+	}
+	l.line, l.rest = l.line+n, rest
+	return n
+}
+
+// beginsWhole reports whether text begins with a digit, perhaps behind a minus sign.
+func beginsWhole(text []byte) bool {
+	return len(text) > 0 && isDigit(text[0]) || len(text) > 1 && text[0] == '-' && isDigit(text[1])
 }
 
 // trimLine removes blanks and line ends around a line. [bytes.Trim] takes longer than parsing the line.

@@ -58,7 +58,7 @@ func withoutRepeats(lines iter.Seq[[]byte]) iter.Seq[[]byte] {
 
 // masks reports whether the next line repeats one above the data; it then counts as blank.
 func (r *repeats) masks(line []byte) bool {
-	if n := len(line); beginsBare(line) && (isDigit(line[0]) || n > 1 && isDigit(line[1])) {
+	if beginsWhole(line) {
 		r.blank, r.inData = false, true
 		return false
 	}
@@ -88,4 +88,4 @@ func beginsNumber(text []byte) bool {
 	return len(text) > 0 && isDigit(text[0])
 }
 
-func isDigit(c byte) bool { return c >= '0' && c <= '9' }
+func isDigit(c byte) bool { return c-'0' <= 9 }

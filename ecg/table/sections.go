@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 )
 
@@ -32,8 +31,8 @@ type report struct {
 }
 
 // readReport divides lines into sections and lists the readings of each.
-func readReport(lines iter.Seq[[]byte], o Options) *report {
-	return readSections(lines, o, func(_ *excerpt, s *section) {
+func readReport(in *lines, o Options) *report {
+	return readSections(in, o, func(_ *excerpt, s *section) {
 		if s != nil {
 			s.findReadings(o)
 		}
@@ -42,11 +41,11 @@ func readReport(lines iter.Seq[[]byte], o Options) *report {
 
 // readSections divides lines into sections. It calls examine for each excerpt that it looks at, with
 // its section, or with nil if the excerpt is none.
-func readSections(lines iter.Seq[[]byte], o Options, examine func(*excerpt, *section)) *report {
+func readSections(in *lines, o Options, examine func(*excerpt, *section)) *report {
 	r := &report{err: errEmpty, examine: examine}
 	var b border
 	x, number, offset := excerpt{from: 1}, 0, 0
-	for line := range lines {
+	for line := range withoutRepeats(in.all) {
 		if number++; b.startsSection(line) {
 			r.add(&x, o)
 			x = excerpt{from: number}
@@ -60,6 +59,10 @@ func readSections(lines iter.Seq[[]byte], o Options, examine func(*excerpt, *sec
 			if x.rows++; offset < maxLine {
 				x.early++
 			}
+		}
+		if x.size == maxLine && offset == maxLine && beginsWhole(line) { // further such lines only count
+			n := in.skipRows()
+			number, x.rows = number+n, x.rows+n
 		}
 	}
 	r.add(&x, o)

@@ -71,13 +71,7 @@ func (t *Table) withoutSummary(rows iter.Seq[*row]) iter.Seq[*row] {
 		var held []row
 		var sum intervalSum
 		begun, labelled := false, false // labelled: rows of data begin with such words
-		for r := range rows {
-			if isSample := t.kind == asVoltages && beginsBare(r.text); isSample && begun && len(held) == 0 { // no rule below applies
-				if !yield(r) {
-					return
-				}
-				continue
-			}
+		judge := func(r *row) bool {
 			label := summaryLabel(r.text)
 			if label == "" && len(r.cells) > 1 && t.times == nil && t.kind == asIntervals {
 				label = summaryLabel(r.cells[len(r.cells)-1]) // "842,mean"
@@ -88,27 +82,35 @@ func (t *Table) withoutSummary(rows iter.Seq[*row]) iter.Seq[*row] {
 				held, sum = t.skipSummary(held), intervalSum{}
 			case label != "" && len(held) == 0 && !begun && t.labelsNumbers(r.cells): // above the data
 				t.skipSummary([]row{*r})
-				continue
+				return true
 			case again || len(held) == maxSummary && r.cells != nil:
 			case r.cells == nil && len(held) > 0:
 				if len(held) < maxSummary {
 					held = append(held, *r)
 				}
-				continue
+				return true
 			case r.cells != nil && (begun && (label != "" && !labelled || t.labelsNumbers(r.cells)) || sum.matches(t, r.cells)):
 				r.text = bytes.Clone(r.text)
 				r.cells = split(nil, r.text, t.separator)
 				held = append(held, *r)
-				continue
+				return true
 			}
 			for i, h := range held {
 				if summaryLabel(h.text) != "" && t.labelsNumbers(h.cells) { // a subtotal
 					t.skipSummary([]row{h})
 				} else if labelled = labelled || summaryLabel(h.text) != ""; !yield(&held[i]) {
-					return
+					return false
 				}
 			}
-			if held, begun, labelled = held[:0], true, labelled || label != ""; !yield(r) {
+			held, begun, labelled = held[:0], true, labelled || label != ""
+			return yield(r)
+		}
+		for r := range rows {
+			take := judge
+			if t.kind == asVoltages && beginsBare(r.text) && begun && len(held) == 0 { // no rule applies
+				take = yield
+			}
+			if !take(r) {
 				return
 			}
 		}

@@ -19,10 +19,10 @@ type reading struct {
 	err error
 }
 
-func (c NewCluster) read(p *config.Patch) reading {
+func (c NewCluster) read(p *config.Patch, read func(config.Source) (Content, error)) reading {
 	located := p.Source
 	located.File = c.path(p.Source)
-	content, err := Read(located)
+	content, err := read(located)
 	return reading{recording{content, p}, err}
 }
 
@@ -35,10 +35,15 @@ func (c NewCluster) readInParallel(patches []*config.Patch) []reading {
 	readings := make([]reading, len(patches))
 	busy := make(chan struct{}, min(runtime.GOMAXPROCS(0), maxReaders))
 	var wg sync.WaitGroup
+	holders := c.holdersBySize()
 	for i, p := range patches {
+		read := Read
+		if c.IsOnlyChecked && len(holders[sizeOf(c.path(p.Source))]) == 1 { // it is no copy, so it needs no checksum
+			read = examine
+		}
 		busy <- struct{}{}
 		wg.Go(func() {
-			readings[i] = c.read(p)
+			readings[i] = c.read(p, read)
 			<-busy
 		})
 	}
