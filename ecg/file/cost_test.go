@@ -84,3 +84,27 @@ func BenchmarkJSONOf19MB(b *testing.B) {
 		"behind other arrays": `{"laps": [` + fill(`,{"altitude": [{"avg": 674, "max": 704.5}], "cadence": 80}`) + `], "rr": [` + formatRR(",%d")[1:] + "]}",
 	})
 }
+
+// BenchmarkTables opens ten minutes of ECG at 360 Hz in each of the usual layouts, and finds its beats.
+func BenchmarkTables(b *testing.B) {
+	counts, start := synthesiseECG(b, 360, 600), time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)
+	write := func(heading, format string) string {
+		text := []byte(heading + "\n")
+		for i, count := range counts {
+			at, mv := time.Duration(i)*time.Second/360, float64(count)/1000
+			text = fmt.Appendf(text, format+"\n", at.Seconds(), mv, -mv/2, start.Add(at).Format("2006-01-02T15:04:05.000000"))
+		}
+		return string(text)
+	}
+	plain := write("time_s,ecg_mV", "%.4[1]f,%.3[2]f")
+	benchmarkFiles(b, map[string]string{
+		"one column":     write("# 360 Hz\necg_mV", "%.3[2]f"),
+		"time and value": plain,
+		"all digits":     write("time_s,ecg_mV", "%.17[1]g,%.18[2]e"),
+		"local dates":    write("time,ecg_mV", "%[4]s,%.3[2]f"),
+		"two leads":      write("time_s,MLII,V5", "%.4[1]f,%.3[2]f,%.3[3]f"),
+		"quotes":         write(`"time_s","ecg_mV"`, `"%.4[1]f","%.3[2]f"`),
+		"decimal commas": strings.NewReplacer(",", ";", ".", ",", "\n", "\r\n").Replace(plain),
+		"UTF-16":         "\xff\xfe" + strings.Join(strings.Split(plain, ""), "\x00") + "\x00",
+	})
+}

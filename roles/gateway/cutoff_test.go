@@ -110,3 +110,14 @@ func TestAStartingGatewayPromisesNoUnprovableTime(t *testing.T) {
 		must.Equal(t, a.Omissions[0].Cause, record.CauseNotCommitted)
 	})
 }
+
+func TestFilesWaitForSilentVerifiersOnlyOnce(t *testing.T) {
+	withLatePatient(t, true, func(t *testing.T, w *gatewayUnderTest) {
+		w.committer.started = make(chan struct{})
+		began := time.Now()
+		for range 3 {
+			w.cutoff(t, "p-0002", firstEpoch)
+		}
+		must.Equal(t, time.Since(began), verifiersWait)
+	})
+}

@@ -3,13 +3,17 @@ package intake
 import (
 	"context"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"statnet/config"
+	"statnet/ecg/file"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -67,5 +71,44 @@ func TestProgressOfARecord(t *testing.T) {
 	})
 	if want := []int{99}; err != nil || !slices.Equal(seen, want) {
 		t.Errorf("progress at each batch = %v, error %v; want %v", seen, err, want)
+	}
+}
+
+func TestALongTableIsImportedAloneAndOtherFilesFourAtATime(t *testing.T) {
+	long := testkit.Write(t, filepath.Join(t.TempDir(), "day.csv"), "")
+	must.OK(t, os.Truncate(long, 2*file.MaxCache))
+	for path, want := range map[string]int{long: 1, minuteFiles(t)[0].File: concurrentImports} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			got := 0
+			for turns := newTurns(); ctx.Err() == nil && got < 10; {
+				if _, err := turns.await(ctx, path); err == nil {
+					got++
+				}
+			}
+			must.Equal(t, got, want)
+		})
+	}
+}
+
+func TestOnlyANewImportWaitsForItsTurn(t *testing.T) {
+	src := minuteFiles(t)[0]
+	for _, isStudy := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			files, study := replay(src), &openStudy{}
+			files.turns = newTurns()
+			var s source = files
+			if isStudy {
+				s = studySource{files, study, patient, &Collector{cfg: Config{Clock: lateClock{}}}}
+			}
+			batches := slices.Concat(batchesOf(t, s, nil), study.recording)
+			must.Equal(t, files.turns.bytes.TryAcquire(file.MaxCache), true) // the import has ended its turn
+
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			must.OK(t, s.Run(ctx, batches[len(batches)-1].State, nil))
+			must.Is(t, s.Run(ctx, nil, func(store.PatientBatch) error { return nil }), context.DeadlineExceeded)
+		})
 	}
 }

@@ -302,3 +302,26 @@ func TestACohortBelowItsMinimumGetsAWarning(t *testing.T) {
 		must.ContainsIf(t, s.said.String(), "warning: cohort all has 2 patients, so the rule of dr-a", isTooSmall)
 	}
 }
+
+func TestACheckComputesOnlyTheChecksumsOfPossibleCopies(t *testing.T) {
+	s := newStudy(t, "kind: rr, file: rr.txt", "kind: rr, file: copy.txt", "kind: rr, file: dated.csv")
+	testkit.Write(t, filepath.Join(s.dir, "copy.txt"), string(testkit.Read(t, filepath.Join(s.dir, "rr.txt"))))
+	for _, s.IsOnlyChecked = range []bool{false, true} {
+		all, refused := s.readLocal(func(string) bool { return true })
+		must.Contains(t, strings.Join(refused, "\n"), "is also the recording of p-1")
+		must.Equal(t, all[2].Checksum == "", s.IsOnlyChecked)
+	}
+}
+
+func TestOnlyACopyAtAnotherGatewayIsRefusedAtAStart(t *testing.T) {
+	s := newStudy(t, "kind: rr, file: rr.txt", "kind: rr, file: other.txt")
+	first := &s.Ward.Gateways[0]
+	second := config.WardGateway{ID: "gw-2", Patches: first.Patches[1:]}
+	first.Patches = first.Patches[:1]
+	s.Ward.Gateways = append(s.Ward.Gateways, second)
+	list := string(testkit.Read(t, filepath.Join(s.dir, "rr.txt")))
+	for text, isCopy := range map[string]bool{list: true, list + "800\n": false, strings.Replace(list, "780", "781", 1): false} {
+		testkit.Write(t, filepath.Join(s.dir, "other.txt"), text)
+		must.Equal(t, s.CheckCopies() != nil, isCopy)
+	}
+}
