@@ -63,7 +63,7 @@ type filter struct {
 	sumLow      int64       // of the last L box
 	sumHigh     int64       // of the last M low
 	sumSquare   int64       // of the last W d^2
-	gain        int64       // M*L*L
+	half, limit int64       // gain/2 and maxFilter*gain, where gain is M*L*L
 	inverse     uint64      // 2^64/gain, rounded up
 
 	topB, topD, topM int64 // the largest |b|, |d| and m of the last put
@@ -72,7 +72,7 @@ type filter struct {
 func newFilter(n lengths) filter {
 	gain := n.high * n.low * n.low
 	return filter{
-		lengths: n, mask: n.ring - 1, gain: gain, inverse: math.MaxUint64/uint64(gain) + 1,
+		lengths: n, mask: n.ring - 1, half: gain / 2, limit: maxFilter * gain, inverse: math.MaxUint64/uint64(gain) + 1,
 		x: newRing[int32](n.ring), b: newRing[int32](n.ring), d: newRing[int32](n.ring),
 		box: newRing[int64](n.ring), low: newRing[int64](n.ring), m: newRing[int64](n.ring),
 	}
@@ -128,17 +128,15 @@ func movingSum[T int32 | int64](out []int64, enter, leave []T, sum int64) int64 
 // below 2^21.
 func (f *filter) highPass(b []int32, enter, leave, middle []int64) {
 	enter, leave, middle = enter[:len(b)], leave[:len(b)], middle[:len(b)]
-	f.topB = 0
+	sum, top := f.sumHigh, uint64(0)
 	for i := range b {
-		f.sumHigh += enter[i] - leave[i]
-		v := f.high*middle[i] - f.sumHigh
+		sum += enter[i] - leave[i]
+		v := f.high*middle[i] - sum
 		sign := v >> 63
-		q, _ := bits.Mul64(uint64(min(8*((v^sign)-sign)+f.gain>>1, maxFilter*f.gain)), f.inverse)
-		if int64(q) > f.topB {
-			f.topB = int64(q)
-		}
-		b[i] = int32((int64(q) ^ sign) - sign)
+		q, _ := bits.Mul64(uint64(min(8*((v^sign)-sign)+f.half, f.limit)), f.inverse)
+		b[i], top = int32((int64(q)^sign)-sign), max(top, q)
 	}
+	f.sumHigh, f.topB = sum, int64(top)
 }
 
 // differentiate writes the slopes of n samples.

@@ -13,6 +13,10 @@ type Sink struct {
 	Beat   func(Peak, Beat) error             // one heartbeat; Peak.Index counts from the line's start
 	Second func(startUs int64) error          // a second with signal begins at startUs (Unix microseconds)
 	Gap    func(fromUs, toUs int64) error     // no samples in [fromUs, toUs)
+
+	// Samples receives the same as Sample, in blocks that it must neither keep nor change. Its times
+	// are microseconds from the line's start.
+	Samples func(sinceUs []int64, microvolts []int32)
 }
 
 // Line is a source with a constant sampling rate: it runs the detector over
@@ -38,7 +42,8 @@ type Line struct {
 	observed int64 // those with a signal
 	peaks    []Peak
 
-	stepNs, stepRest int64 // the detector's samples lie stepNs + stepRest/rate nanoseconds apart
+	times            []int64 // of the samples being reported
+	stepUs, stepRest int64   // the detector's samples lie stepUs + stepRest/(1000*rate) microseconds apart
 }
 
 // maxLine bounds a line's samples: 17 years at 1000 Hz, and times below 2^63 ns.
@@ -55,7 +60,8 @@ func NewLine(cfg Config, startUs int64) (*Line, error) {
 	if l.det, err = New(cfg); err != nil {
 		return nil, err
 	}
-	l.stepNs, l.stepRest = l.factor*1e12/l.rate, l.factor*1e12%l.rate
+	l.times = make([]int64, len(l.det.uv))
+	l.stepUs, l.stepRest = l.factor*1e9/l.rate, l.factor*1e9%l.rate*1000
 	return l, nil
 }
 
@@ -112,8 +118,8 @@ func (l *Line) detect(counts []int32, s *Sink) error {
 		first, run := l.segment+l.det.f.n*l.factor, l.det.nextRun(counts)
 		counts = counts[len(run):]
 		l.peaks = l.det.putRun(run, l.peaks[:0])
-		if s.Sample != nil {
-			l.reportSamples(first, l.det.uv[:len(run)], s.Sample)
+		if s.Sample != nil || s.Samples != nil {
+			l.reportSamples(first, l.det.uv[:len(run)], s)
 		}
 		if len(l.peaks) > 0 {
 			if err := l.deliverPeaks(*s); err != nil {
@@ -129,16 +135,32 @@ func (l *Line) detect(counts []int32, s *Sink) error {
 	return nil
 }
 
-// reportSamples reports the detector's samples from sample first of the line on. It carries the
-// remainder of [SampleTime] from one to the next, instead of dividing for each.
-func (l *Line) reportSamples(first int64, microvolts []int32, report func(int64, int32)) {
-	ns, rest := exactTime(first, l.rate)
-	for _, uv := range microvolts {
-		report(l.labelUs(ns), uv)
-		ns, rest = ns+l.stepNs, rest+l.stepRest
-		if rest >= l.rate {
-			ns, rest = ns+1, rest-l.rate
+// reportSamples reports the detector's samples from sample first of the line on.
+func (l *Line) reportSamples(first int64, microvolts []int32, s *Sink) {
+	times := l.times[:len(microvolts)]
+	l.setTimes(times, first)
+	if s.Samples != nil {
+		s.Samples(times, microvolts)
+	}
+	if s.Sample != nil {
+		for i, us := range times {
+			s.Sample(l.startUs+us, microvolts[i])
 		}
+	}
+}
+
+// setTimes writes the times of the detector's samples, in microseconds from the line's start. They
+// are those of [SampleTime], rounded, but come from carrying a remainder instead of dividing.
+func (l *Line) setTimes(times []int64, first int64) {
+	ns, rest := exactTime(first, l.rate)
+	us, whole := (ns+500)/1000, 1000*l.rate
+	rest += (ns + 500) % 1000 * l.rate
+	stepUs, stepRest := l.stepUs, l.stepRest-whole
+	for i := range times {
+		times[i] = us
+		rest += stepRest
+		borrow := rest >> 63
+		us, rest = us+stepUs+1+borrow, rest+whole&borrow
 	}
 }
 

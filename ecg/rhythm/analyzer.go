@@ -25,7 +25,10 @@ type Analyzer struct {
 // before a restart, or nil; unusable state is ignored.
 func NewAnalyzer(rateMilliHz int64, state []byte) *Analyzer {
 	a := &Analyzer{}
-	a.stream = measure.NewStream(rateMilliHz, func(w *measure.Window) { a.done = append(a.done, a.classifier.Classify(w)) })
+	a.stream = measure.NewStream(rateMilliHz, func(w *measure.Window) {
+		a.done = append(a.done, a.classifier.Classify(w))
+		w.Release()
+	})
 	if dominant, err := measure.DecodeTemplate(state); err == nil {
 		a.stream.Dominant = dominant
 	}
@@ -43,6 +46,9 @@ func NewReadabilityAnalyzer(rateMilliHz int64) *Analyzer {
 
 // Put takes the next sample. It drops one that is not later than the last.
 func (a *Analyzer) Put(at int64, microvolts int32) { a.stream.Put(at, microvolts) }
+
+// PutAll takes the next samples, as Put would one by one.
+func (a *Analyzer) PutAll(at []int64, microvolts []int32) { a.stream.PutAll(at, microvolts) }
 
 // Break says that samples are missing before the next one.
 func (a *Analyzer) Break() { a.stream.Break() }

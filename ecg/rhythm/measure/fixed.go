@@ -60,8 +60,9 @@ func normalise(out []int16, v []int32) {
 // correlation returns the inner product of two normalised waveforms, in 1/Unit.
 func correlation(a, b []int16) int32 {
 	var sum int32
-	for ; len(a) >= 4 && len(b) >= 4; a, b = a[4:], b[4:] {
-		sum += int32(a[0])*int32(b[0]) + int32(a[1])*int32(b[1]) + int32(a[2])*int32(b[2]) + int32(a[3])*int32(b[3])
+	for ; len(a) >= 12 && len(b) >= 12; a, b = a[12:], b[12:] { // most waveforms have 13, 25 or 26 samples
+		term := func(i int) int32 { return int32(a[i]) * int32(b[i]) }
+		sum += term(0) + term(1) + term(2) + term(3) + term(4) + term(5) + term(6) + term(7) + term(8) + term(9) + term(10) + term(11)
 	}
 	for i, x := range a {
 		sum += int32(x) * int32(b[i])

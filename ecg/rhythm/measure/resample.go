@@ -33,9 +33,8 @@ type resampler struct {
 	area      int64 // twice the integral over it so far
 	first     int64 // the first grid sample of this stretch
 
-	cells  [2 * taps]int32 // a ring, stored twice so that the last taps cells are contiguous
-	oldest int
-	output int32 // the last one
+	cells  [taps]int32 // the means of the last ones, oldest first
+	output int32       // the last one
 
 	level, flat int32 // the signal has stayed at level for flat cells
 }
@@ -48,35 +47,64 @@ func (r *resampler) start(at, value int64) {
 	}
 }
 
-// put takes an input that is later than the last one.
-func (r *resampler) put(at, value int64, out *buffer) {
-	for edge := (r.cell + 1) * cell; edge <= at; edge += cell {
-		there := r.value + (value-r.value)*(edge-r.at)/(at-r.at)
-		r.filter(int32((r.area+(r.value+there)*(edge-r.at))/(2*cell)), out)
-		r.at, r.value, r.area = edge, there, 0
-		r.cell++
+// clip limits an input.
+func clip(microvolts int32) int64 { return clamp(int64(microvolts), -maxInput, maxInput) }
+
+// cellBlock holds the means of the last taps cells, and behind them those of new ones.
+type cellBlock [taps + 72]int32
+
+// put takes one or more of the inputs, and returns how many. Each must follow the last within
+// longestStep.
+func (r *resampler) put(at []int64, microvolts []int32, out *buffer) (taken int) {
+	var cells cellBlock
+	const room = int64(len(cells)-taps) * cell
+	const _ = uint(room - longestStep) // the first input always fits
+	for taken = len(at); at[taken-1]-r.at > room; {
+		taken /= 2
 	}
-	r.area += (r.value + value) * (at - r.at)
-	r.at, r.value = at, value
+	copy(cells[:], r.cells[:])
+	r.filter(cells[:r.average(&cells, at[:taken], microvolts)], out)
+	return taken
 }
 
-// filter takes the mean of the cell that has just ended.
-func (r *resampler) filter(mean int32, out *buffer) {
-	r.cells[r.oldest], r.cells[r.oldest+taps] = mean, mean
-	if r.oldest++; r.oldest == taps {
-		r.oldest = 0
+// average appends the mean of each cell that the inputs complete, and returns where the means end.
+func (r *resampler) average(cells *cellBlock, times []int64, microvolts []int32) (end int) {
+	end, microvolts = taps, microvolts[:len(times)]
+	last, level, area, edge := r.at, r.value, r.area, (r.cell+1)*cell
+	for i, at := range times {
+		value := clip(microvolts[i])
+		for ; edge <= at; edge += cell {
+			there := level + (value-level)*(edge-last)/(at-last)
+			cells[end] = int32((area + (level+there)*(edge-last)) / (2 * cell))
+			last, level, area, end = edge, there, 0, end+1
+		}
+		last, level, area = at, value, area+(level+value)*(at-last)
 	}
-	if r.flat = min(r.flat+1, flatCells); abs(mean-r.level) > flatWithin {
-		r.level, r.flat = mean, 0
+	r.at, r.value, r.area = last, level, area
+	return end
+}
+
+// filter takes the means of the last taps cells and of those that have just ended.
+func (r *resampler) filter(cells []int32, out *buffer) {
+	level, flat := r.level, r.flat
+	middle := r.cell - taps/2
+	for ; len(cells) > taps; cells = cells[1:] {
+		mean := cells[taps]
+		if flat = min(flat+1, flatCells); uint32(mean-level+flatWithin) > 2*flatWithin {
+			level, flat = mean, 0
+		}
+		if middle++; middle&1 == 0 && middle>>1 >= r.first {
+			r.emit((*[taps]int32)(cells[1:]), middle>>1, flat == flatCells, out)
+		}
 	}
-	middle := r.cell + 1 - taps/2
-	if middle&1 != 0 || middle>>1 < r.first {
-		return
-	}
-	cells := (*[taps]int32)(r.cells[r.oldest:])
+	r.cells, r.level, r.flat, r.cell = [taps]int32(cells), level, flat, middle+taps/2
+}
+
+// emit stores the grid sample in the middle of some cells.
+func (r *resampler) emit(cells *[taps]int32, sample int64, flat bool, out *buffer) {
 	low := lowPass(cells)
 	change := clamp(low-r.output, -maxChange, maxChange)
 	r.output += change
 	removed := abs(cells[taps/2] - low)
-	out.set(middle>>1, int16(change), removed, max(removed, abs(cells[taps/2-1]-low)), r.flat == flatCells)
+	out.set(sample, int16(change), removed, max(removed, abs(cells[taps/2-1]-low)), flat)
 }

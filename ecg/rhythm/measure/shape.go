@@ -44,9 +44,8 @@ func (w *Window) cutBeats(detected []ecg.Beat, sharp *sharpness, dominant *Templ
 	}
 	found = w.addMissed(w.dropUncaptured(found, sharp, dominant), dominant)
 	shapes := make([]*shape, len(found))
-	w.Beats = make([]Beat, len(found))
 	for i, d := range found {
-		w.Beats[i], shapes[i] = d.beat, d.shape
+		w.Beats, shapes[i] = append(w.Beats, d.beat), d.shape
 	}
 	return shapes
 }
@@ -55,8 +54,9 @@ func (w *Window) cutBeats(detected []ecg.Beat, sharp *sharpness, dominant *Templ
 func (w *Window) detect(at int64) detection {
 	position := int((at - w.Time(0)) / Step)
 	centre := w.centre(position)
-	s := newShape(w.cut(centre))
-	return detection{Beat{At: at, Position: position, Size: s.size, Steep: s.steep, Width: s.width}, (centre + One/2) >> 8, &s}
+	w.shapes = append(w.shapes, newShape(w.cut(centre)))
+	s := &w.shapes[len(w.shapes)-1]
+	return detection{Beat{At: at, Position: position, Size: s.size, Steep: s.steep, Width: s.width}, (centre + One/2) >> 8, s}
 }
 
 func (w *Window) sample(i int) int32 { return w.Signal[clamp(i, 0, samples-1)] }
@@ -163,9 +163,11 @@ func steepSamples(v []int32, limit int32) int {
 
 // match returns the best correlation of the complex with a normalised one, and the shift that gives it.
 func (s *shape) match(other *[qrsLen]int16, reach int) (best int32, shift int) {
+	var own [qrsLen + 2*maxShift]int16
+	*(*[qrsLen]int16)(own[maxShift:]) = s.qrs
 	best = -Unit
 	for k := -reach; k <= reach; k++ {
-		if r := correlation(s.qrs[max(k, 0):qrsLen+min(k, 0)], other[max(-k, 0):]); r > best {
+		if r := correlation(own[maxShift+k:][:qrsLen], other[:]); r > best {
 			best, shift = r, k
 		}
 	}

@@ -28,6 +28,10 @@ const (
 	maxChange = math.MaxInt16
 	maxBeats  = Seconds * 6 // more than the detector's refractory period allows
 	maxTime   = 1 << 60
+
+	jitter         = 50_000 // µs, by which an estimated clock may be corrected
+	minRateMilliHz = 50_000
+	longestStep    = jitter + 2000*second/minRateMilliHz // of any [Stream], µs
 )
 
 // buffer holds the signal of one window. It stores differences, so that 16 bits suffice whatever the
@@ -90,25 +94,47 @@ type Stream struct {
 
 // NewStream returns a stream that calls emit with the window of each epoch that has a sample.
 func NewStream(rateMilliHz int64, emit func(*Window)) *Stream {
-	const jitter = 50_000 // µs, by which an estimated clock may be corrected
-	return &Stream{emit: emit, maxStep: jitter + 2000*second/max(rateMilliHz, 50_000), last: -maxTime, notedUntil: -maxTime, epoch: -maxTime / (Epoch * second)}
+	return &Stream{emit: emit, maxStep: jitter + 2000*second/max(rateMilliHz, minRateMilliHz), last: -maxTime, notedUntil: -maxTime, epoch: -maxTime / (Epoch * second)}
 }
 
 // Put takes the next sample. It drops one that is not later than the last, as after a clock was set back.
-func (s *Stream) Put(at int64, microvolts int32) {
-	if at <= s.last || at > maxTime {
-		return
+func (s *Stream) Put(at int64, microvolts int32) { s.PutAll([]int64{at}, []int32{microvolts}) }
+
+// PutAll takes the next samples, as Put would one by one.
+func (s *Stream) PutAll(at []int64, microvolts []int32) {
+	for len(at) > 0 {
+		n := s.putSome(at, microvolts)
+		at, microvolts = at[n:], microvolts[n:]
 	}
-	if at >= s.notedUntil {
-		s.noteTime(at)
+}
+
+// putSome takes one or more samples, and returns how many.
+func (s *Stream) putSome(at []int64, microvolts []int32) (n int) {
+	if at[0] <= s.last || at[0] > maxTime {
+		return 1
 	}
-	value := int64(clamp(microvolts, -maxInput, maxInput))
-	if s.in.running && at-s.last <= s.maxStep {
-		s.in.put(at, value, &s.signal)
+	if at[0] >= s.notedUntil {
+		s.noteTime(at[0])
+	}
+	if n = 1; s.in.running && at[0]-s.last <= s.maxStep {
+		n = s.in.put(at[:s.unbroken(at)], microvolts, &s.signal)
 	} else {
-		s.in.start(at, value)
+		s.in.start(at[0], clip(microvolts[0]))
 	}
-	s.last = at
+	s.last = at[n-1]
+	return n
+}
+
+// unbroken returns how many samples, the first included, follow each other without a gap, a step
+// back or the need for noteTime.
+func (s *Stream) unbroken(at []int64) int {
+	until, maxStep := min(s.notedUntil, maxTime), s.maxStep
+	for n := 1; n < len(at); n++ {
+		if at[n] >= until || uint64(at[n]-at[n-1]-1) >= uint64(maxStep) {
+			return n
+		}
+	}
+	return len(at)
 }
 
 // noteTime emits the epochs that a sample completes, and records the one in which it lies.

@@ -3,6 +3,7 @@ package measure
 import (
 	"slices"
 	"sort"
+	"sync"
 
 	"statnet/ecg"
 )
@@ -26,8 +27,19 @@ type Window struct {
 	Seconds  []Second
 	Dominant Template
 
-	sharp sharpness
+	sharp  sharpness
+	padded *[samples + 2*baselineWidth]int32 // Raw with a margin at each end
+	shapes []shape                           // of all detections
 }
+
+// released holds windows for their memory, so that a long recording causes few garbage collections.
+var released = sync.Pool{New: func() any {
+	return &Window{padded: new([samples + 2*baselineWidth]int32), Signal: make([]int32, samples), Seconds: make([]Second, Seconds)}
+}}
+
+// Release lets a later window use the memory of one from a [Stream]. The caller must not use it, or
+// any slice of it, afterwards.
+func (w *Window) Release() { released.Put(w) }
 
 // Time returns the time of a position, in Unix microseconds.
 func (w *Window) Time(position int) int64 {
@@ -35,10 +47,12 @@ func (w *Window) Time(position int) int64 {
 }
 
 func newWindow(epoch int64, b *buffer, beats []ecg.Beat, dominant *Template) *Window {
-	raw := new([samples + 2*baselineWidth]int32)
-	w := &Window{Epoch: epoch, Raw: raw[baselineWidth:][:samples:samples], Seconds: make([]Second, Seconds), sharp: b.sharp}
+	w := released.Get().(*Window)
+	*w = Window{Epoch: epoch, Raw: w.padded[baselineWidth:][:samples:samples], Signal: w.Signal, Beats: w.Beats[:0], Seconds: w.Seconds,
+		sharp: b.sharp, padded: w.padded, shapes: w.shapes[:0]}
+	clear(w.Seconds)
 	w.restore(b)
-	w.Signal = removeBaseline(raw)
+	removeBaseline((*[samples]int32)(w.Signal), w.padded)
 	w.markDead(b)
 	shapes := w.cutBeats(beats, &b.sharp, dominant)
 	clusters := w.clusterBeats(shapes)
@@ -53,17 +67,23 @@ func newWindow(epoch int64, b *buffer, beats []ecg.Beat, dominant *Template) *Wi
 func (w *Window) restore(b *buffer) {
 	const delay = taps/4 + 1 // the last samples of a stretch never leave the low-pass
 	level, present := int32(0), -delay-1
+	raw := (*[samples]int32)(w.Raw)
 	for i, change := range &b.changes {
-		switch n := len(w.Holes); {
-		case change != missing:
+		if change != missing {
 			level, present = clamp(level+int32(change), -4*maxInput, 4*maxInput), i
-		case i-present <= delay:
-		case n > 0 && w.Holes[n-1].To == i:
-			w.Holes[n-1].To++
-		default:
-			w.Holes = append(w.Holes, Span{i, i + 1})
+		} else if i-present > delay {
+			w.addHole(i)
 		}
-		w.Raw[i] = level
+		raw[i] = level
+	}
+}
+
+// addHole records that a sample is missing.
+func (w *Window) addHole(i int) {
+	if n := len(w.Holes); n > 0 && w.Holes[n-1].To == i {
+		w.Holes[n-1].To++
+	} else {
+		w.Holes = append(w.Holes, Span{i, i + 1})
 	}
 }
 
@@ -72,7 +92,7 @@ const baselineWidth = 63
 
 // removeBaseline subtracts a triangular moving average of one second. It overwrites a margin of
 // baselineWidth at each end of raw.
-func removeBaseline(raw *[samples + 2*baselineWidth]int32) []int32 {
+func removeBaseline(out *[samples]int32, raw *[samples + 2*baselineWidth]int32) {
 	const width = baselineWidth
 	first := raw[width]
 	for i := range width {
@@ -83,13 +103,12 @@ func removeBaseline(raw *[samples + 2*baselineWidth]int32) []int32 {
 		slope += int64(x - first)
 		sum += slope
 	}
-	out, older := new([samples]int32), first
+	older := first
 	for i := range out {
 		slope += int64(raw[i+2*width-1] - 2*raw[i+width-1] + older)
 		sum, older = sum+slope, raw[i]
 		out[i] = int32(clamp(int64(raw[i+width]-first)-sum/(width*width), -maxAmplitude, maxAmplitude))
 	}
-	return out[:]
 }
 
 // markDead finds the seconds in which the electrodes deliver no ECG.
