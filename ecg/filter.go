@@ -27,6 +27,7 @@ type lengths struct {
 	hold    int64 // time for which the levels around a step must hold
 	ring    int64 // history kept, a power of two
 	run     int64 // most samples that the filter takes at once
+	reach   int64 // most samples that are read at once
 }
 
 func (c Config) lengths() lengths {
@@ -42,7 +43,8 @@ func (c Config) lengths() lengths {
 	need := n.confirm + n.window + 4*n.k + n.delay + max(n.fid+ms(contourMS), max(n.fid, n.seek)+n.hold) + 2
 	for n.ring = 1; n.ring < max(need, n.high+1, n.second/4); n.ring *= 2 {
 	}
-	n.run = min(n.confirm, n.ring-n.high)
+	n.run = min(n.confirm, n.ring-max(n.high, 2*n.low))
+	n.reach = max(n.confirm, n.window, 2*max(n.fid, n.seek, n.hold, ms(contourMS))) + 2
 	return n
 }
 
@@ -58,9 +60,9 @@ type filter struct {
 	n    int64 // samples taken; the newest is n-1
 
 	x, b, d     ring[int32]
-	box, low, m ring[int64] // first boxcar, second boxcar (l), integrated squares
-	sumBox      int64       // of the last L x
-	sumLow      int64       // of the last L box
+	low, m      ring[int64] // after both boxcars (l), integrated squares
+	lowStep     int64       // from the last l but one to the last
+	sumLow      int64       // the last l
 	sumHigh     int64       // of the last M low
 	sumSquare   int64       // of the last W d^2
 	half, limit int64       // gain/2 and maxFilter*gain, where gain is M*L*L
@@ -73,21 +75,21 @@ func newFilter(n lengths) filter {
 	gain := n.high * n.low * n.low
 	return filter{
 		lengths: n, mask: n.ring - 1, half: gain / 2, limit: maxFilter * gain, inverse: math.MaxUint64/uint64(gain) + 1,
-		x: newRing[int32](n.ring), b: newRing[int32](n.ring), d: newRing[int32](n.ring),
-		box: newRing[int64](n.ring), low: newRing[int64](n.ring), m: newRing[int64](n.ring),
+		x: newRing[int32](n), b: newRing[int32](n), d: newRing[int32](n),
+		low: newRing[int64](n), m: newRing[int64](n),
 	}
 }
 
 // prime puts every stage into its steady state for a constant input x.
 func (f *filter) prime(x int32) {
-	f.sumBox = int64(x) * f.lengths.low
-	f.sumLow = f.sumBox * f.lengths.low
+	f.lowStep, f.sumLow = 0, int64(x)*f.lengths.low*f.lengths.low
 	f.sumHigh = f.sumLow * f.high
 	f.sumSquare, f.n = 0, 0
-	for i := range f.x {
-		f.x[i], f.b[i], f.d[i] = x, 0, 0
-		f.box[i], f.low[i], f.m[i] = f.sumBox, f.sumLow, 0
-	}
+	f.x.fill(x)
+	f.low.fill(f.sumLow)
+	f.b.fill(0)
+	f.d.fill(0)
+	f.m.fill(0)
 }
 
 // put takes samples in microvolts, |x| <= maxInput. They must be at most f.run, and must not cross
@@ -99,9 +101,7 @@ func (f *filter) put(samples ...int32) {
 	at, n := f.n, len(samples)
 	copy(f.x.part(at, n), samples)
 	f.x.mirror(at, n)
-	f.sumBox = movingSum(f.box.part(at, n), samples, f.x.part(at-f.lengths.low, n), f.sumBox)
-	f.box.mirror(at, n)
-	f.sumLow = movingSum(f.low.part(at, n), f.box.part(at, n), f.box.part(at-f.lengths.low, n), f.sumLow)
+	f.lowPass(f.low.part(at, n), samples, f.x.part(at-f.lengths.low, n), f.x.part(at-2*f.lengths.low, n))
 	f.low.mirror(at, n)
 	f.highPass(f.b.part(at, n), f.low.part(at, n), f.low.part(at-f.high, n), f.low.part(at-f.high>>1, n))
 	f.b.mirror(at, n)
@@ -113,14 +113,16 @@ func (f *filter) put(samples ...int32) {
 	f.n += int64(n)
 }
 
-// movingSum writes the sums of a window that samples enter and leave, and returns the last.
-func movingSum[T int32 | int64](out []int64, enter, leave []T, sum int64) int64 {
-	enter, leave = enter[:len(out)], leave[:len(out)]
-	for i := range out {
-		sum += int64(enter[i] - leave[i])
-		out[i] = sum
+// lowPass applies both boxcars: y(n) = 2y(n-1) - y(n-2) + x(n) - 2x(n-L) + x(n-2L).
+func (f *filter) lowPass(low []int64, x0, x1, x2 []int32) {
+	x0, x1, x2 = x0[:len(low)], x1[:len(low)], x2[:len(low)]
+	step, sum := f.lowStep, f.sumLow
+	for i := range low {
+		step += int64(x0[i] - 2*x1[i] + x2[i])
+		sum += step
+		low[i] = sum
 	}
-	return sum
+	f.lowStep, f.sumLow = step, sum
 }
 
 // highPass subtracts a moving mean from the sample in its middle. The result is that of divRound
@@ -173,12 +175,15 @@ func (c *Config) Microvolts(count int32) int32 {
 	return microvolts(count, c.NanovoltPerCount)
 }
 
+// microvolts returns divRound(count*nanovoltPerCount, 1000), limited to ±maxInput. It counts from
+// -maxInput, so that one comparison checks both limits, and 32 unsigned bits suffice to divide.
 func microvolts(count int32, nanovoltPerCount int64) int32 {
-	x := divRound(int64(count)*nanovoltPerCount, 1000)
-	if uint64(x+maxInput) > 2*maxInput {
-		return int32(x>>63|1) * maxInput
+	nv := int64(count) * nanovoltPerCount
+	raised := uint64(nv + nv>>63 + 500 + 1000*maxInput)
+	if raised > 2000*maxInput {
+		return int32(nv>>63|1) * maxInput
 	}
-	return int32(x)
+	return int32(uint32(raised/8)/125) - maxInput
 }
 
 // toMicrovolts converts counts.

@@ -61,15 +61,9 @@ func (j *qualityCheck) begin(n int64) { *j = qualityCheck{from: n, lastSteep: n}
 func (j *qualityCheck) put(f *filter, samples int) {
 	first := f.n - int64(samples)
 	if j.seconds < qualitySeconds {
-		sum2, sum4 := j.sum2, j.sum4
-		for _, b := range f.b.part(first, samples) {
-			v := min(abs(int64(b))>>3, kurtosisClip)
-			v *= v
-			sum2, sum4 = sum2+v, sum4+v*v
-		}
-		j.sum2, j.sum4, j.count = sum2, sum4, j.count+int64(samples)
+		j.addPowers(f.b.part(first, samples))
 	}
-	if j.limit == 0 || f.topD <= j.limit {
+	if j.limit == 0 || f.topD <= j.limit || 4*(f.n-1-j.lastSteep) <= f.second {
 		return
 	}
 	for i, d := range f.d.part(first, samples) {
@@ -81,6 +75,17 @@ func (j *qualityCheck) put(f *filter, samples int) {
 			j.steeps.add(max(n-2*f.k-f.delay, 0))
 		}
 	}
+}
+
+// addPowers adds samples of the filtered signal to the sums of the kurtosis.
+func (j *qualityCheck) addPowers(samples []int32) {
+	sum2, sum4 := j.sum2, j.sum4
+	for _, b := range samples {
+		v := int64(b / 8)
+		v = min(v*v, kurtosisClip*kurtosisClip)
+		sum2, sum4 = sum2+v, sum4+v*v
+	}
+	j.sum2, j.sum4, j.count = sum2, sum4, j.count+int64(len(samples))
 }
 
 // endSecond completes a second whose largest |d| was top, and rates the window

@@ -21,18 +21,26 @@ const (
 // pause, and it survives a flat line.
 type referenceBeat struct {
 	heights [referenceBeats]int64
+	sorted  [referenceBeats]int64 // the same, ascending
 	put     int64
 	height  int64 // 0 while unknown
 	newest  candidate
 }
 
 func (u *referenceBeat) add(c candidate) {
-	u.heights[u.put%referenceBeats], u.newest = c.f, c
-	u.put++
-	if n := min(u.put, referenceBeats); n >= referenceMinBeats {
-		sorted := u.heights
-		slices.Sort(sorted[:n])
-		u.height = sorted[n/2]
+	sorted := u.sorted[:min(u.put, referenceBeats)]
+	oldest := &u.heights[u.put%referenceBeats]
+	if len(sorted) == referenceBeats {
+		i := slices.Index(sorted, *oldest)
+		sorted = slices.Delete(sorted, i, i+1)
+	}
+	i := len(sorted)
+	for sorted = sorted[:i+1]; i > 0 && sorted[i-1] > c.f; i-- {
+		sorted[i] = sorted[i-1]
+	}
+	sorted[i], *oldest, u.newest = c.f, c.f, c
+	if u.put++; len(sorted) >= referenceMinBeats {
+		u.height = sorted[len(sorted)/2]
 	}
 }
 
