@@ -2,6 +2,8 @@ package intake
 
 import (
 	"context"
+	"os"
+	"runtime/debug"
 	"sync/atomic"
 
 	"golang.org/x/sync/semaphore"
@@ -26,8 +28,24 @@ func (t *turns) await(ctx context.Context, path string) (end func(), err error) 
 		return func() {}, ctx.Err()
 	}
 	share := max(file.CacheSize(path), file.MaxCache/concurrentImports)
-	return func() { t.bytes.Release(share) }, t.bytes.Acquire(ctx, share)
+	if err := t.bytes.Acquire(ctx, share); err != nil {
+		return nil, err
+	}
+	if isAlone := share == file.MaxCache; !isAlone || os.Getenv("GOGC") != "" {
+		return func() { t.bytes.Release(share) }, nil
+	}
+	before := debug.SetGCPercent(cacheGCPercent)
+	return func() {
+		if since := debug.SetGCPercent(before); since != cacheGCPercent { // proving keys were loaded meanwhile
+			debug.SetGCPercent(since)
+		}
+		t.bytes.Release(share)
+	}, nil
 }
+
+// cacheGCPercent is the GOGC while a long table is imported. Its cache is most of the heap and has no
+// pointers, so it costs a collection little, but by default the heap would grow to twice its size.
+const cacheGCPercent = 20
 
 // progress is the percentage of its history that a source has delivered.
 type progress struct{ percent atomic.Int64 }

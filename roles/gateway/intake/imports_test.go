@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -83,12 +84,27 @@ func TestALongTableIsImportedAloneAndOtherFilesFourAtATime(t *testing.T) {
 			defer cancel()
 			got := 0
 			for turns := newTurns(); ctx.Err() == nil && got < 10; {
-				if _, err := turns.await(ctx, path); err == nil {
+				if end, err := turns.await(ctx, path); err == nil {
+					t.Cleanup(end)
 					got++
 				}
 			}
 			must.Equal(t, got, want)
 		})
+	}
+}
+
+func TestTheHeapGrowsLittleOnlyWhileALongTableIsImported(t *testing.T) {
+	t.Setenv("GOGC", "")
+	defer debug.SetGCPercent(debug.SetGCPercent(100))
+	long := testkit.Write(t, filepath.Join(t.TempDir(), "day.csv"), "")
+	must.OK(t, os.Truncate(long, file.MaxCache))
+	for meanwhile, want := range map[int]int{cacheGCPercent: 100, 66: 66} {
+		end, err := newTurns().await(t.Context(), long)
+		must.OK(t, err)
+		must.Equal(t, debug.SetGCPercent(meanwhile), cacheGCPercent)
+		end()
+		must.Equal(t, debug.SetGCPercent(100), want)
 	}
 }
 
