@@ -29,9 +29,10 @@ func newReadability(analyzer *rhythm.Analyzer, startUs int64, length time.Durati
 // attach returns a sink that feeds m, and then the functions that next has.
 func (m *readability) attach(next ecg.Sink) ecg.Sink {
 	return ecg.Sink{
-		Sample: func(atUs int64, microvolts int32) {
-			if m.analyzer.Put(atUs-m.startUs, microvolts); next.Sample != nil {
-				next.Sample(atUs, microvolts)
+		Sample: next.Sample,
+		Samples: func(sinceUs []int64, microvolts []int32) {
+			if m.analyzer.PutAll(sinceUs, microvolts); next.Samples != nil {
+				next.Samples(sinceUs, microvolts)
 			}
 		},
 		Gap: func(fromUs, toUs int64) error {
