@@ -156,7 +156,7 @@ func (r *Recording) readText(use func(io.Reader, table.Options) error) (kind str
 	case info.Size() > maxText:
 		return "", fmt.Errorf("%s is larger than %d GB", r.path, maxText>>30)
 	}
-	in, o := bufio.NewReaderSize(f, 1<<16), r.o.Options
+	in, o := bufio.NewReaderSize(f, 1<<14), r.o.Options
 	if head, _ := in.Peek(12); fit.Is(head) {
 		if o, err = fit.CheckOptions(o); err != nil {
 			return "", fmt.Errorf("read %s: %w", r.path, err)

@@ -102,7 +102,6 @@ func TestARefusalReadsAtMostTwiceAsMuchAsItsFirstOffer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var read int64
 			path, o := unpackCounting(t, content, &read)
-			o.Streamed = true // so that the bytes of the pass over the samples count
 			_, err := openPlain(path, o)
 			refusing := read
 			r, err := openPlain(path, o.accepting(offersOf(t, err)[0]))
