@@ -108,7 +108,7 @@ func (t *Table) inSection(yield func(*row) bool) {
 			line = nil
 		}
 		switch cells = split(cells[:0], line, t.separator); {
-		case b.startsSection(line) && t.line > t.first:
+		case (b.blank || !beginsBare(line)) && b.startsSection(line) && t.line > t.first:
 			t.end = t.line
 			return
 		case (beginsBare(line) || !isNote(line)) && !blank(cells):

@@ -126,8 +126,11 @@ func (l *lines) skipRows() (n int) {
 	return n
 }
 
-// beginsWhole reports whether text begins with a digit, perhaps behind a minus sign.
+// beginsWhole reports whether text begins with a digit, perhaps behind a quote and a minus sign.
 func beginsWhole(text []byte) bool {
+	if len(text) > 0 && text[0] == '"' {
+		text = text[1:]
+	}
 	return len(text) > 0 && isDigit(text[0]) || len(text) > 1 && text[0] == '-' && isDigit(text[1])
 }
 

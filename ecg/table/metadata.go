@@ -109,10 +109,9 @@ func parseDecimal(text string) float64 {
 type border struct{ blank bool }
 
 func (b *border) startsSection(line []byte) bool {
-	return (b.blank || len(line) == 0 || line[0]-'-' > '9'-'-') && b.isTitle(line) // a line that begins like a number is a row
-}
-
-func (b *border) isTitle(line []byte) bool {
+	if !b.blank && beginsWhole(line) {
+		return false
+	}
 	line = bytes.Trim(line, " ,;|\t")
 	after := b.blank
 	if b.blank = len(line) == 0; b.blank || isNote(line) || !after && line[0] != '[' || numeric(line) {

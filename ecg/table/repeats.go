@@ -58,7 +58,7 @@ func withoutRepeats(lines iter.Seq[[]byte]) iter.Seq[[]byte] {
 
 // masks reports whether the next line repeats one above the data; it then counts as blank.
 func (r *repeats) masks(line []byte) bool {
-	if beginsWhole(line) {
+	if beginsWhole(line) && line[0] != '"' {
 		r.blank, r.inData = false, true
 		return false
 	}

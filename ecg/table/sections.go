@@ -60,7 +60,8 @@ func readSections(in *lines, o Options, examine func(*excerpt, *section)) *repor
 				x.early++
 			}
 		}
-		if x.size == maxLine && offset == maxLine && beginsWhole(line) { // further such lines only count
+		isBehindExcerpts := x.size == maxLine && offset == maxLine
+		if isBehindExcerpts && beginsWhole(line) && !isOverflowRow(line) { // further such lines only count
 			n := in.skipRows()
 			number, x.rows = number+n, x.rows+n
 		}

@@ -107,7 +107,7 @@ func (t *Table) withoutSummary(rows iter.Seq[*row]) iter.Seq[*row] {
 		}
 		for r := range rows {
 			take := judge
-			if t.kind == asVoltages && beginsBare(r.text) && begun && len(held) == 0 { // no rule applies
+			if t.kind == asVoltages && beginsWhole(r.text) && begun && len(held) == 0 { // no rule applies
 				take = yield
 			}
 			if !take(r) {
