@@ -68,6 +68,16 @@ func TestBlocksChangeNeitherBeatsNorWhenTheyAreReported(t *testing.T) {
 	}
 }
 
+func TestBlocksChangeNoRestartAfterSaturation(t *testing.T) {
+	const hz = 130
+	cfg := patch(hz, ecg.DefaultTuning())
+	for end := 2 * hz; end < 3*hz; end += 3 { // so that some beat comes just as the filters have settled
+		x := samples(hz, 9, synth.Sinus, 1)
+		copy(x[hz:], slices.Repeat([]int32{synth.RailUV}, end-hz))
+		must.Equal(t, callsOf(t, cfg, x, func() int { return len(x) }), callsOf(t, cfg, x, func() int { return 1 }))
+	}
+}
+
 func TestTheDetectorTakesASecondInAFewRuns(t *testing.T) {
 	const hz, seconds = 360, 60
 	d, runs := newDetector(t, patch(hz, ecg.DefaultTuning())), 0
