@@ -17,12 +17,13 @@ import (
 )
 
 // Merger joins copies of a ledger whose verifiers are lost into the longest one. It trusts no copy: unlike a [Follower]
-// it verifies the signatures of every leaf. It is not safe for concurrent use.
+// it also takes leaves that no checkpoint covers, and verifies all their signatures. It is not safe for concurrent use.
 type Merger struct {
 	replica ledger.Replica
 	file    string
 	genesis []byte
 	cluster *config.Cluster
+	covered uint64 // size of the checkpoint that [Merger.AddUnder] is going to verify
 }
 
 // OpenMerger opens or creates a file in the format of a verifier's ledger.db.
@@ -63,6 +64,7 @@ func (m *Merger) Add(from uint64, leaves [][]byte, checkpoint []byte) error {
 		return err
 	}
 	newest := m.replica.Newest
+	m.replica.State.AssumeCheckpointedUntil(max(m.covered, claimedSize(checkpoint))) // the transaction verifies its quorum
 	err = m.replica.DB.Update(func(tx *bolt.Tx) error {
 		if err := m.replica.ReplayLeaves(tx, fresh...); err != nil {
 			return err
@@ -77,6 +79,28 @@ func (m *Merger) Add(from uint64, leaves [][]byte, checkpoint []byte) error {
 	}
 	m.replica.Newest = newest
 	return nil
+}
+
+// AddUnder calls add, whose calls of [Merger.Add] must reach a checkpoint, and then verifies that checkpoint. The
+// verifiers' signatures of the leaves under it are skipped meanwhile, so after an error the caller must discard the file
+// and all that it has derived from the leaves.
+func (m *Merger) AddUnder(checkpoint []byte, add func() error) error {
+	m.covered = claimedSize(checkpoint)
+	err := add()
+	m.covered = 0
+	if err != nil {
+		return err
+	}
+	return m.Add(m.Size(), nil, checkpoint)
+}
+
+// claimedSize returns the number of leaves that a checkpoint claims to cover, or 0 if it is malformed.
+func claimedSize(checkpoint []byte) uint64 {
+	claimed, err := note.ParseUnverified(checkpoint)
+	if err != nil {
+		return 0
+	}
+	return claimed.Size
 }
 
 // withoutKnown compares the leaves that the ledger has already, and returns the others.
@@ -143,6 +167,9 @@ func (m *Merger) storeIfNewer(tx *bolt.Tx, checkpoint []byte) (note.Signed, erro
 
 // Size returns the number of leaves.
 func (m *Merger) Size() uint64 { return m.replica.Size() }
+
+// IsCosigned reports whether a checkpoint covers every leaf. Only then may a [Follower] open the file.
+func (m *Merger) IsCosigned() bool { return m.replica.Newest.Size == m.Size() }
 
 // Leaf returns one leaf.
 func (m *Merger) Leaf(index uint64) ([]byte, error) { return m.replica.Leaf(index) }

@@ -65,7 +65,7 @@ func (n *Node) lacksLeaves(m manifest) bool {
 // leaves already has them staged, and needs no peer.
 func (n *Node) stageCandidate(ctx context.Context, own uint64, m manifest) (*ledger.Ledger, error) {
 	path := n.stagedFile(m.Root)
-	db, l, err := n.stageLeaves(ctx, path, own, m.checkpoint())
+	db, l, err := n.stageLeaves(ctx, path, own, m.checkpoint(), false)
 	if err != nil {
 		_ = os.Remove(path) // discard the partial download
 		return nil, err

@@ -68,7 +68,7 @@ func (r *repairer) fillLedger(ctx context.Context, path string, base manifest, s
 	if base.Size > s.Size {
 		to = base.checkpoint()
 	}
-	db, l, err := n.stageLeaves(ctx, path, 1, to)
+	db, l, err := n.stageLeaves(ctx, path, 1, to, false)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrNoPeer, err)
 	}

@@ -71,7 +71,7 @@ func CheckApprovals(origin string, t record.Type, body any, approvals []record.A
 // requireApprovals refuses a record that lacks the approvals it needs. It skips the check for a
 // record that only verifiers sign if a checkpoint covers it; see [State.AssumeCheckpointed].
 func (s *State) requireApprovals(t record.Type, kind uint8, body any, approvals []record.Approval) error {
-	if s.checkpointed && signedOnlyBy(t, record.RoleVerifier) {
+	if s.isCheckpointed() && signedOnlyBy(t, record.RoleVerifier) {
 		return nil
 	}
 	keys, need := s.Approvers(t, kind)

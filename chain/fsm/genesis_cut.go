@@ -61,7 +61,7 @@ func (s *State) validateCut(index uint64, c *record.Cut) (effect, error) {
 		if !slices.Contains(s.settings.verifiers, cl.Path) {
 			return nil, refuse(UnknownSigner, "CUT: claim of %s, not a verifier", cl.Path)
 		}
-		if pub := s.settings.keys[cl.Path]; !s.checkpointed {
+		if pub := s.settings.keys[cl.Path]; !s.isCheckpointed() {
 			if err := cl.Verify(s.d.Origin, c.Previous, pub[:]); err != nil {
 				return nil, refuse(BadSignature, "CUT: %v", err)
 			}

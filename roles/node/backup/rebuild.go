@@ -5,9 +5,13 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
+	"io/fs"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"statnet/chain"
@@ -44,7 +48,8 @@ type Rebuild struct {
 	copies map[string]Records // by path; their leaves are only those that no checkpoint covers
 }
 
-// StartRebuild reads a backup folder into the empty folder dir. See [IsDamage] for its errors.
+// StartRebuild reads a backup folder into the empty folder dir. See [IsDamage] for its errors, after which
+// the caller must delete dir.
 func StartRebuild(ctx context.Context, dir string, from Folder, genesis []byte, cluster *config.Cluster) (_ *Rebuild, err error) {
 	r := &Rebuild{Keys: KeyFiles{}, copies: map[string]Records{}}
 	if r.blobs, err = blob.Open(filepath.Join(dir, rebuiltBlobs), 0); err != nil {
@@ -58,11 +63,13 @@ func StartRebuild(ctx context.Context, dir string, from Folder, genesis []byte, 
 	}
 	err = errors.Join(from.Check(), r.index.Begin(nil))
 	if err == nil {
-		err = from.ReadLedger(func(file Records) error {
-			if err := ctx.Err(); err != nil { // a year's files take minutes
-				return err
-			}
-			return r.addSaved(file)
+		err = r.Ledger.AddUnder(from.newestNote(), func() error {
+			return from.ReadLedger(func(file Records) error {
+				if err := ctx.Err(); err != nil { // a year's files take minutes
+					return err
+				}
+				return r.addSaved(file)
+			})
 		})
 	}
 	if err != nil {
@@ -74,6 +81,36 @@ func StartRebuild(ctx context.Context, dir string, from Folder, genesis []byte, 
 
 // Close releases the files.
 func (r *Rebuild) Close() error { return errors.Join(r.Ledger.Close(), r.index.Close()) }
+
+// CopyLedger copies the ledger of a closed Rebuild in dir to a new file, with the state and the mark beside it. It does
+// not sync them.
+func CopyLedger(file, dir string) error {
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		return err
+	}
+	to, from := strings.TrimSuffix(file, ".db"), strings.TrimSuffix(filepath.Join(dir, rebuiltLedger), ".db")
+	for _, suffix := range []string{".db", ".db.check", ".state"} {
+		err := copyFile(to+suffix, from+suffix)
+		if isOptional := suffix != ".db" && errors.Is(err, fs.ErrNotExist); err != nil && !isOptional {
+			return fmt.Errorf("copy the rebuilt ledger: %w", err)
+		}
+	}
+	return nil
+}
+
+func copyFile(to, from string) error {
+	in, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(out, in)
+	return errors.Join(err, out.Close())
+}
 
 // addSaved adds a file of the backup folder.
 func (r *Rebuild) addSaved(file Records) error {

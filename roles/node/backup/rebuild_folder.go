@@ -25,6 +25,18 @@ func (f Folder) LedgerSize() (uint64, error) {
 	return newest.end(), nil
 }
 
+// newestNote returns the checkpoint of the last file that has one, unverified. A file that was filled by one update
+// has none. It passes over unreadable files, which [Folder.ReadLedger] reports in their order.
+func (f Folder) newestNote() []byte {
+	files, _ := f.ledgerFiles()
+	for _, from := range slices.Backward(files) {
+		if r, err := f.readRecords(from); err == nil && len(r.Note) > 0 {
+			return r.Note
+		}
+	}
+	return nil
+}
+
 // rebuiltGrowth bounds the bytes of a rebuilt ledger, with its index, for each byte in the folder ledger.
 const rebuiltGrowth = 4
 
