@@ -37,21 +37,20 @@ func readRun(tx transaction, k, v []byte) (r run, err error) {
 	return run{from: u(k[len(k)-4:]), to: u(v), begun: u(v[8:]), first: binary.BigEndian.Uint64(v[12:])}, nil
 }
 
-// appendEpoch adds an epoch to a patient's runs. It must be later than the others of its stay, but
-// the gateway of a later stay may have committed first.
-func appendEpoch(tx transaction, p record.Pseudonym, epoch uint32, first uint64) error {
-	next := run{from: epoch, to: epoch + 1, begun: epoch, first: first}
-	if k, v := seekBefore(tx.bucket(bucketRun).Cursor(), p[:], uint64(epoch)+1); bytes.HasPrefix(k, p[:]) {
+// appendRun adds consecutive epochs to a patient's runs. They must be later than the others of their
+// stay, but the gateway of a later stay may have committed first.
+func appendRun(tx transaction, p record.Pseudonym, next run) error {
+	next.begun = next.from
+	if k, v := seekBefore(tx.bucket(bucketRun).Cursor(), p[:], uint64(next.from)+1); bytes.HasPrefix(k, p[:]) {
 		last, err := readRun(tx, k, v)
-		if err != nil || epoch < last.to {
+		if err != nil || next.from < last.to {
 			return err
 		}
-		if last.first == first {
+		if last.first == next.first {
 			next.begun = last.begun
 		}
-		if last.first == first && last.to == epoch {
-			last.to++
-			next = last
+		if last.first == next.first && last.to == next.from {
+			next.from = last.from
 		}
 	}
 	return next.put(tx, p)
@@ -79,7 +78,8 @@ func countLink(tx transaction, k, v []byte) error {
 	if len(v) == beatlessSize {
 		return nil
 	}
-	return appendEpoch(tx, record.Pseudonym(k), binary.BigEndian.Uint32(k[16:]), binary.BigEndian.Uint64(v[2:]))
+	epoch := binary.BigEndian.Uint32(k[16:])
+	return appendRun(tx, record.Pseudonym(k), run{from: epoch, to: epoch + 1, first: binary.BigEndian.Uint64(v[2:])})
 }
 
 // ensureRuns builds the runs of a file that 0.2 or earlier wrote without them.

@@ -131,6 +131,6 @@ func TestAbsentPacksDoNotSlowANewVerifier(t *testing.T) {
 		began := time.Now()
 		must.OK(t, b.updateIndex(t.Context()))
 		must.Equal(t, b.caughtUp(b.l.State), true)
-		must.Equal(t, int(time.Since(began)/roundTrip), batches+len(b.peerIDs()))
+		must.Equal(t, int(time.Since(began)/roundTrip), batches+2*len(b.peerIDs())) // they have no bundles either
 	})
 }

@@ -1,0 +1,111 @@
+package verifier
+
+import (
+	"context"
+	"crypto/sha256"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"statnet/chain/blob"
+	"statnet/chain/record"
+	"statnet/chain/samples"
+	"statnet/test/must"
+)
+
+// servingPeers answer as verifiers with these indexes do. One without an index never responds.
+type servingPeers struct {
+	Peers
+	by    map[string]*Verifier
+	calls *atomic.Int64
+}
+
+func (p servingPeers) Blob(ctx context.Context, id string, digest []byte, _ int64) ([]byte, error) {
+	p.calls.Add(1)
+	if p.by[id] == nil {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	if list := p.by[id].Index.List(record.Hash(digest)); list != nil {
+		return list, nil
+	}
+	if pack := p.by[id].Index.Pack(record.Hash(digest)); pack != nil {
+		return pack, nil
+	}
+	if p.by[id].Index.Bundle(record.Hash(digest)) == nil {
+		return nil, blob.ErrNotFound
+	}
+	return service{v: p.by[id]}.GetBlob(ctx, digest)
+}
+
+func (p servingPeers) Named(ctx context.Context, id string, name []byte, limit int64, check func([]byte) error) ([]byte, error) {
+	data, err := p.Blob(ctx, id, name, limit)
+	if err != nil {
+		return nil, err
+	}
+	return data, check(data)
+}
+
+// provenBatches accepts count BATCHes, and returns them with their packs.
+func (b *verifierUnderTest) provenBatches(t *testing.T, count int) (all []samples.Batch) {
+	for i := range count {
+		b.l.Cut(300_000)
+		s, previous := b.l.SampleRecord(gw1, b.l.LastEpoch()), b.l.State.LastBatch()
+		var pack []byte
+		for j := range s.Patients {
+			proof := b.proof(record.EpochProofSize, byte(i), byte(j))
+			s.Patients[j].Proof, pack = sha256.Sum256(proof), append(pack, proof...)
+		}
+		all = append(all, samples.Batch{Leaf: b.l.Accept(gw1, s), Previous: previous, List: encodeSamples(t, b.l.Seal(gw1, s)), Pack: pack})
+	}
+	return all
+}
+
+func TestANewVerifierFetchesListsAndPacksInBundles(t *testing.T) {
+	const count = maxIndexLag + 2
+	type edit func(all []samples.Batch)
+	intact, noPack := func([]samples.Batch) {}, func(all []samples.Batch) { all[3].Pack = nil }
+	for _, tt := range []struct {
+		name      string
+		peers     [3]edit // nil for a silent one
+		calls     int64
+		lacksPack bool
+		waits     time.Duration
+	}{
+		{name: "the first peer has all", peers: [3]edit{intact, intact, intact}, calls: 1},
+		{name: "only the last has a pack", peers: [3]edit{noPack, noPack, intact}, calls: 3},
+		{name: "none has a pack", peers: [3]edit{noPack, noPack, noPack}, calls: 3, lacksPack: true},
+		{name: "a forged pack", peers: [3]edit{func(all []samples.Batch) { all[3].Pack = all[4].Pack }, intact, intact}, calls: 2},
+		{name: "a forged list", peers: [3]edit{func(all []samples.Batch) { all[0].List = nil }, intact, intact}, calls: 2},
+		{name: "a silent peer", peers: [3]edit{nil, intact, intact}, calls: 2, waits: bundleTimeout},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				b := batchBench(t)
+				all := b.provenBatches(t, count)
+				refs := orFatal(b.listBatchesAfter(all[0].Previous, count))(t)
+				peers := servingPeers{by: map[string]*Verifier{}, calls: new(atomic.Int64)}
+				for i, id := range b.peerIDs() {
+					if tt.peers[i] == nil {
+						continue
+					}
+					held, x := append([]samples.Batch{}, all...), noIndex(t)
+					held[0].Previous = 0
+					tt.peers[i](held)
+					must.OK(t, x.Begin(nil))
+					must.OK(t, x.AddAll(held...))
+					peers.by[id] = &Verifier{Index: x, Ledger: b.Ledger, pool: b.pool}
+				}
+				b.Index, b.Peers = noIndex(t), peers
+				if tt.lacksPack {
+					noPack(all)
+				}
+				began := time.Now()
+				must.Equal(t, orFatal(b.fetchChunk(t.Context(), refs))(t), all)
+				must.Equal(t, peers.calls.Load(), tt.calls)
+				must.Equal(t, time.Since(began), tt.waits)
+			})
+		})
+	}
+}
