@@ -427,15 +427,11 @@ func (n *Node) voters() raft.Configuration {
 func looseState(cluster *config.Cluster) (*fsm.State, ledger.StepFunc) {
 	seen := map[record.Hash]uint64{}
 	hash := map[record.Hash]record.Hash{}
-	return fsm.NewReplay(cluster), func(s *fsm.State, index uint64, cmd []byte) (fsm.Result, error) {
-		key, leaf, err := record.SplitCommand(cmd)
-		if err != nil {
-			return fsm.Result{}, &fsm.Refusal{Code: fsm.Malformed}
+	return fsm.NewReplay(cluster), func(s *fsm.State, index uint64, e record.Envelope) (fsm.Result, error) {
+		if e.Type != record.TypeAudit && e.Type != record.TypeEvidence {
+			return s.StepRecord(index, e)
 		}
-		e, err := record.Decode(leaf)
-		if err != nil || e.Type != record.TypeAudit && e.Type != record.TypeEvidence {
-			return s.Step(index, cmd)
-		}
+		key, leaf := e.IdemKey(), e.Raw
 		if old, ok := seen[key]; ok {
 			if hash[key] != record.LeafHash(leaf) {
 				return fsm.Result{}, &fsm.Refusal{Code: fsm.Conflict}

@@ -19,15 +19,11 @@ import (
 // protocol version.
 func olderBuild(c *config.Cluster) (*fsm.State, ledger.StepFunc) {
 	s, step := looseState(c)
-	return s, func(s *fsm.State, index uint64, cmd []byte) (fsm.Result, error) {
-		if _, leaf, err := record.SplitCommand(cmd); err == nil {
-			if e, err := record.Decode(leaf); err == nil {
-				if a, ok := e.Payload.(*record.Audit); ok && a.Day == 10 {
-					return fsm.Result{}, fsm.ErrNewer
-				}
-			}
+	return s, func(s *fsm.State, index uint64, e record.Envelope) (fsm.Result, error) {
+		if a, ok := e.Payload.(*record.Audit); ok && a.Day == 10 {
+			return fsm.Result{}, fsm.ErrNewer
 		}
-		return step(s, index, cmd)
+		return step(s, index, e)
 	}
 }
 

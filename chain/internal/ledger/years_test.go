@@ -50,8 +50,8 @@ func BenchmarkYears(b *testing.B) {
 		must.OK(b, err)
 		l.Leaves = l.Leaves[1:]
 		// Each record is validated once, by the ledger that creates it.
-		led.State, led.StepState = l.State, func(_ *fsm.State, index uint64, cmd []byte) (fsm.Result, error) {
-			return fsm.Result{Index: index, Leaf: cmd[32:]}, nil
+		led.State, led.StepState = l.State, func(_ *fsm.State, index uint64, e record.Envelope) (fsm.Result, error) {
+			return fsm.Result{Index: index, Leaf: e.Raw}, nil
 		}
 		indexed := l.State.LastBatch()
 		for range days {
