@@ -71,6 +71,7 @@ func approveInFolder(dir string, operator *node.Node, as approveAs, fingerprint 
 		return nil, nodeconfig.Explain("--local: open "+cfg.Path(), file, err)
 	}
 	defer n.Close()
+	n.ShareCopyOf(operator)
 	return as(n, fingerprint, nil)
 }
 

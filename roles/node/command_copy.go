@@ -28,11 +28,22 @@ type copyOpener func(context.Context) (*chain.Follower, error)
 // openCopyForCommand opens the copy that [Node.Read] uses. It leaves ledger.db to the node's service or
 // its queries, which could not start without it.
 func (n *Node) openCopyForCommand(ctx context.Context) (*chain.Follower, error) {
-	if n.Config.Role == config.RoleOperator { // its services have files of their own
-		return n.openOrReplace(ctx, n.pathOf(LedgerFile))
-	}
-	return n.openOrReplace(ctx, n.pathOf(CommandsFile))
+	return n.openOrReplace(ctx, n.commandFile())
 }
+
+func (n *Node) commandFile() string {
+	switch {
+	case n.commandCopy != "":
+		return n.commandCopy
+	case n.Config.Role == config.RoleOperator: // its services have files of their own
+		return n.pathOf(LedgerFile)
+	}
+	return n.pathOf(CommandsFile)
+}
+
+// ShareCopyOf makes [Node.Read] use the copy of another node of the cluster. It is for a command that
+// holds the keys of both, and would otherwise read the whole ledger once for each.
+func (n *Node) ShareCopyOf(other *Node) { n.commandCopy = other.commandFile() }
 
 // openRoleCopy opens the ledger.db of a gateway or a querier if that is free, and otherwise the copy for
 // commands. A verifier's ledger.db is never used, because only Raft may extend it.
