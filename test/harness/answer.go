@@ -32,7 +32,7 @@ type Answer struct {
 }
 
 // Parse decodes the output of a query, and checks its schema and that its status fits its proofs.
-func Parse(t *testing.T, stdout string) Answer {
+func Parse(t testing.TB, stdout string) Answer {
 	t.Helper()
 	a := Decode[Answer](t, stdout)
 	mode := a.Verification.Proofs + " " + a.Verification.Status
@@ -43,7 +43,7 @@ func Parse(t *testing.T, stdout string) Answer {
 }
 
 // Sum returns the decrypted sum with this name.
-func (a Answer) Sum(t *testing.T, name string) int64 {
+func (a Answer) Sum(t testing.TB, name string) int64 {
 	t.Helper()
 	v, ok := a.Sums[name].(float64)
 	if !ok {
@@ -53,7 +53,7 @@ func (a Answer) Sum(t *testing.T, name string) int64 {
 }
 
 // Of wants an answer to be of so many gateways and patients.
-func (a Answer) Of(t *testing.T, gateways int, patients int64) {
+func (a Answer) Of(t testing.TB, gateways int, patients int64) {
 	t.Helper()
 	if a.Gateways.Included != gateways || a.Sum(t, "patients") != patients {
 		t.Errorf("included, patients = %d, %d, want %d, %d", a.Gateways.Included, a.Sum(t, "patients"), gateways, patients)

@@ -42,7 +42,7 @@ func PatientID(i int) string { return fmt.Sprintf("p-%04d", i+1) }
 const ListHead = "time_ms,rr_ms\n"
 
 // AddRandomList writes a list of intervals for one more patient, whose heart is slower than those before.
-func (in *Input) AddRandomList(t *testing.T, patient string, start time.Time, length time.Duration) {
+func (in *Input) AddRandomList(t testing.TB, patient string, start time.Time, length time.Duration) {
 	t.Helper()
 	nth := len(in.Sources)
 	list, random := []byte(ListHead), rand.New(rand.NewPCG(uint64(nth), 1))

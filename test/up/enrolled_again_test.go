@@ -17,7 +17,7 @@ import (
 )
 
 // restoreOnNewCard runs `statnet restore` as an ordinary user, because root would install into /etc. It returns the new node.yaml.
-func restoreOnNewCard(t *testing.T, file, passphrase string) string {
+func restoreOnNewCard(t testing.TB, file, passphrase string) string {
 	t.Helper()
 	card := t.TempDir()
 	cmd := exec.CommandContext(t.Context(), harness.Binary, "restore", file)

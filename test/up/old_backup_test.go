@@ -40,7 +40,7 @@ type oldBackup struct {
 
 // saveOldWard simulates a ward of 30 beds at a base port, whose patients and gateways left two hours ago. The copy of
 // the ledger that dr-a has stored lacks the days for which she has been away.
-func saveOldWard(t *testing.T, base, days, away int) *oldBackup {
+func saveOldWard(t testing.TB, base, days, away int) *oldBackup {
 	home, keys := t.TempDir(), filepath.Join(t.TempDir(), "proofs")
 	manifest, err := zk.OneParty(keys, func(zk.Circuit, int, int) {})
 	must.OK(t, err)
@@ -70,7 +70,7 @@ func saveOldWard(t *testing.T, base, days, away int) *oldBackup {
 }
 
 // createOldWard writes a ward's folder as up did at an earlier time, but with the keys with which package fsmtest signs.
-func createOldWard(t *testing.T, home string, base int, at time.Time, proofs provision.Proofs) *provision.Written {
+func createOldWard(t testing.TB, home string, base int, at time.Time, proofs provision.Proofs) *provision.Written {
 	text := "version: 1\nname: home.example\nhost: 127.0.0.1\nqueriers: [{id: dr-a}, {id: dr-b}]\nofficers: [{id: dpo-1}]\ngateways:\n"
 	const beds, gateways = 30, 5
 	for g := range gateways {
@@ -105,7 +105,7 @@ func createOldWard(t *testing.T, home string, base int, at time.Time, proofs pro
 }
 
 // keysOfComputer lists the files below home that up puts into the archive of keys.
-func keysOfComputer(t *testing.T, home string, files *provision.Written) (all []backup.File) {
+func keysOfComputer(t testing.TB, home string, files *provision.Written) (all []backup.File) {
 	add := func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -127,7 +127,7 @@ func keysOfComputer(t *testing.T, home string, files *provision.Written) (all []
 }
 
 // fetchFrom serves the files of a folder by their digests.
-func fetchFrom(t *testing.T, dir string) backup.Fetch {
+func fetchFrom(t testing.TB, dir string) backup.Fetch {
 	entries, err := os.ReadDir(dir)
 	must.OK(t, err)
 	byDigest := map[record.Hash][]byte{}
@@ -139,7 +139,7 @@ func fetchFrom(t *testing.T, dir string) backup.Fetch {
 }
 
 // openDoctorsCopy opens the copy of the ledger that dr-a's commands keep.
-func (b *oldBackup) openDoctorsCopy(t *testing.T, source chain.Source) *chain.Follower {
+func (b *oldBackup) openDoctorsCopy(t testing.TB, source chain.Source) *chain.Follower {
 	data := filepath.Join(b.doctor, "data")
 	must.OK(t, os.MkdirAll(data, 0o700))
 	f, err := chain.NewFollower(chain.FollowerConfig{Genesis: b.files.Genesis, Cluster: b.files.Cluster, Sources: []chain.Source{source},
@@ -148,7 +148,7 @@ func (b *oldBackup) openDoctorsCopy(t *testing.T, source chain.Source) *chain.Fo
 	return f
 }
 
-func (b *oldBackup) updateDoctorsCopy(t *testing.T, l *fsmtest.Ledger) {
+func (b *oldBackup) updateDoctorsCopy(t testing.TB, l *fsmtest.Ledger) {
 	size, f := l.State.Size(), b.openDoctorsCopy(t, l.Serve())
 	stop := testkit.Go(t, f.Run)
 	must.OK(t, f.WaitForCheckpoint(t.Context(), size))

@@ -45,7 +45,7 @@ func TestAnOldWardTakesNewNodes(t *testing.T) {
 // agedWard is a ward that was restored from an [oldBackup].
 type agedWard struct {
 	*homeWard
-	t    *testing.T
+	t    testing.TB
 	past *oldBackup
 
 	stopUp func(os.Signal) // ends the up that has restored the ward
@@ -128,6 +128,7 @@ func (w *agedWard) restoreComputer() {
 	w.says(fmt.Sprintf("The backup has %d records", w.past.records))
 	w.says("No record is lost.")
 	w.t.Logf("up --restore:\n%s", w.says("\nready: "))
+	w.awaitBackup() // the issuer first reads all of it
 	must.Equal(w.t, len(harness.Decode[health.Cluster](w.t, w.operateOnce("status", "--output", "json")).Lost), 0)
 }
 
@@ -184,6 +185,17 @@ func (w *agedWard) replaceVerifier() {
 	must.OK(w.t, w.Fleet.Spawn("v5", "verifier", "--config", w.File("v5")))
 	w.operateOnce("roster", "approve", "v5", "--local", "--fingerprint", fingerprintIn(printed), "--yes")
 	w.says("verifier/v4 has left the roster")
+	w.awaitHealthy("verifier/v5")
+	w.checkResult(w.File("dr-c"))
+}
+
+// returnVerifier destroys v5's folder, and restores the verifier from its backup file.
+func (w *agedWard) returnVerifier() {
+	file := filepath.Join(w.t.TempDir(), "v5.age")
+	passphrase := shownPassphrase.FindStringSubmatch(w.once("backup", file, "--config", w.File("v5")))[1]
+	w.Kill("v5")
+	must.OK(w.t, os.RemoveAll(filepath.Join(w.Dir, "v5")))
+	must.OK(w.t, w.Fleet.Spawn("returned", "verifier", "--config", restoreOnNewCard(w.t, file, passphrase)))
 	w.awaitHealthy("verifier/v5")
 	w.checkResult(w.File("dr-c"))
 }
