@@ -32,10 +32,10 @@ func (n *Node) openCopyForCommand(ctx context.Context) (*chain.Follower, error) 
 }
 
 func (n *Node) commandFile() string {
-	switch {
-	case n.commandCopy != "":
+	if n.commandCopy != "" {
 		return n.commandCopy
-	case n.Config.Role == config.RoleOperator: // its services have files of their own
+	}
+	if n.Config.Role == config.RoleOperator { // its services have files of their own
 		return n.pathOf(LedgerFile)
 	}
 	return n.pathOf(CommandsFile)
