@@ -18,12 +18,11 @@ import (
 	"statnet/test/testkit"
 )
 
-// BenchmarkOldWard reports the CPU time of all processes for three operations on a simulated ward of 30 beds. It is
+// BenchmarkOldWard reports the CPU time of all processes for two operations on a simulated ward of 30 beds. It is
 // $STATNET_DAYS old, by default 92, which makes 100,000 records.
 //
 //	restore  from up --restore until every node is healthy and the backup is current
 //	new      from the enrolment of a verifier until it is healthy, and a doctor has a verified result
-//	return   the same for that verifier after it has lost its disk, from its backup file
 //
 // The polls of status are included. If $STATNET_BENCH_BASELINE names another binary, that one does the same.
 func BenchmarkOldWard(b *testing.B) {
@@ -60,7 +59,6 @@ func measureOldWard(b *testing.B, base int, past oldBackup) {
 	w.enrolGateway()
 	w.enrolDoctor()
 	measure("new", w.replaceVerifier)
-	measure("return", w.returnVerifier)
 }
 
 // descendantsCPU returns the CPU time of all descendants, whether they run or have ended.

@@ -189,17 +189,6 @@ func (w *agedWard) replaceVerifier() {
 	w.checkResult(w.File("dr-c"))
 }
 
-// returnVerifier destroys v5's folder, and restores the verifier from its backup file.
-func (w *agedWard) returnVerifier() {
-	file := filepath.Join(w.t.TempDir(), "v5.age")
-	passphrase := shownPassphrase.FindStringSubmatch(w.once("backup", file, "--config", w.File("v5")))[1]
-	w.Kill("v5")
-	must.OK(w.t, os.RemoveAll(filepath.Join(w.Dir, "v5")))
-	must.OK(w.t, w.Fleet.Spawn("returned", "verifier", "--config", restoreOnNewCard(w.t, file, passphrase)))
-	w.awaitHealthy("verifier/v5")
-	w.checkResult(w.File("dr-c"))
-}
-
 // restartWithoutV3 leaves three verifiers, so that no result is released unless v5 approves it.
 func (w *agedWard) restartWithoutV3() {
 	w.stopUp(syscall.SIGTERM)
