@@ -45,7 +45,7 @@ func TestAnOldWardTakesNewNodes(t *testing.T) {
 // agedWard is a ward that was restored from an [oldBackup].
 type agedWard struct {
 	*homeWard
-	t    *testing.T
+	t    testing.TB
 	past *oldBackup
 
 	stopUp func(os.Signal) // ends the up that has restored the ward
@@ -128,6 +128,7 @@ func (w *agedWard) restoreComputer() {
 	w.says(fmt.Sprintf("The backup has %d records", w.past.records))
 	w.says("No record is lost.")
 	w.t.Logf("up --restore:\n%s", w.says("\nready: "))
+	w.awaitBackup() // the issuer first reads all of it
 	must.Equal(w.t, len(harness.Decode[health.Cluster](w.t, w.operateOnce("status", "--output", "json")).Lost), 0)
 }
 
