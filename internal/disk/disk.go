@@ -14,6 +14,7 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -21,6 +22,7 @@ import (
 	"runtime/debug"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // NearlyFull is the free space in bytes below which a node's next write may fail.
@@ -57,7 +59,7 @@ func Guard(file string, f func() error) (err error) {
 // WriteFile atomically replaces path with data, with mode 0600. After a power cut the file has
 // either the old or the new content.
 func WriteFile(path string, data []byte) error {
-	return replaceFile(path, data, func(*os.File) error { return nil })
+	return replaceFile(path, data, unchanged)
 }
 
 // WriteLikeFolder is like [WriteFile], but a file that root writes has the owner of its directory from the start.
@@ -78,11 +80,76 @@ func IsTemporary(name string) bool {
 	return ok && err == nil
 }
 
+// File is the path of a file and its content.
+type File struct {
+	Path string
+	Data []byte
+}
+
+// WriteFiles is like [WriteFile] for one or more files of one directory, but waits for the disk only as often as
+// for one. It renames them in their order, and only once all their contents are durable. A power cut
+// before it returns may undo any of the renames.
+func WriteFiles(files ...File) error { return replaceFiles(files, unchanged) }
+
+func unchanged(*os.File) error { return nil }
+
 // replaceFile is WriteFile, but calls prepare on the new file before renaming it.
 func replaceFile(path string, data []byte, prepare func(*os.File) error) error {
+	return replaceFiles([]File{{path, data}}, prepare)
+}
+
+func replaceFiles(files []File, prepare func(*os.File) error) error {
+	temporary := make([]string, len(files))
+	writes := make([]func() error, len(files))
+	for i, f := range files {
+		writes[i] = func() (err error) {
+			temporary[i], err = writeTemporary(f.Path, f.Data, prepare)
+			return err
+		}
+	}
+	err := Together(writes...)
+	for i, f := range files {
+		if err == nil {
+			err = rename(temporary[i], f.Path)
+		}
+		if err != nil && temporary[i] != "" {
+			err = errors.Join(err, os.Remove(temporary[i]))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return SyncDir(filepath.Dir(files[0].Path))
+}
+
+func rename(temporary, path string) error {
+	if err := os.Rename(temporary, path); err != nil {
+		return fmt.Errorf("write %s: %w", path, err)
+	}
+	return nil
+}
+
+// Together runs independent writes side by side, so that their waits for the disk overlap. It returns
+// when all have ended, with the error of the first in the list that failed. The first write runs on
+// the caller's goroutine, which is the only one that [Guard] covers.
+func Together(writes ...func() error) error {
+	errs := make([]error, len(writes))
+	var others sync.WaitGroup
+	for i := 1; i < len(writes); i++ {
+		others.Go(func() { errs[i] = writes[i]() })
+	}
+	if len(writes) > 0 {
+		errs[0] = writes[0]()
+	}
+	others.Wait()
+	return cmp.Or(errs...)
+}
+
+// writeTemporary writes and syncs the file that is to replace path, and returns its name.
+func writeTemporary(path string, data []byte, prepare func(*os.File) error) (string, error) {
 	f, err := os.CreateTemp(filepath.Dir(path), temporaryPrefix+"*")
 	if err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
+		return "", fmt.Errorf("write %s: %w", path, err)
 	}
 	if _, err = f.Write(data); err == nil {
 		err = prepare(f)
@@ -90,14 +157,10 @@ func replaceFile(path string, data []byte, prepare func(*os.File) error) error {
 	if err == nil {
 		err = f.Sync()
 	}
-	err = errors.Join(err, f.Close()) // Windows cannot rename an open file
-	if err == nil {
-		err = os.Rename(f.Name(), path)
+	if err = errors.Join(err, f.Close()); err != nil { // Windows cannot rename an open file
+		return "", fmt.Errorf("write %s: %w", path, errors.Join(err, os.Remove(f.Name())))
 	}
-	if err != nil {
-		return fmt.Errorf("write %s: %w", path, errors.Join(err, os.Remove(f.Name())))
-	}
-	return SyncDir(filepath.Dir(path))
+	return f.Name(), nil
 }
 
 // SyncDir makes the entries of dir durable.

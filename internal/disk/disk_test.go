@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -264,5 +266,42 @@ func TestAFileInUseIsNotReadAsDamaged(t *testing.T) {
 	must.OK(t, db.Close())
 	if err := CheckBolt(path, 0); err != nil {
 		t.Errorf("CheckBolt after close = %v, want nil", err)
+	}
+}
+
+func TestTogetherOverlapsWritesAndWaitsForAll(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		lasts := func(d time.Duration, err error) func() error {
+			return func() error { time.Sleep(d); return err }
+		}
+		start := time.Now()
+		err := Together(lasts(time.Second, nil), lasts(2*time.Second, os.ErrClosed), lasts(0, os.ErrExist), lasts(3*time.Second, nil))
+		must.Is(t, err, os.ErrClosed)
+		must.Equal(t, time.Since(start), 3*time.Second)
+	})
+}
+
+// TestWriteFilesStopsAtAFailure checks that no file appears without those before it in the list, and none
+// at all unless every content was written.
+func TestWriteFilesStopsAtAFailure(t *testing.T) {
+	for second, want := range map[string][]string{
+		"b":         {"a", "b", "c", "folder"},
+		"folder":    {"a", "folder"}, // cannot be renamed
+		"missing/b": {"folder"},      // cannot be written
+	} {
+		dir := t.TempDir()
+		must.OK(t, os.Mkdir(filepath.Join(dir, "folder"), 0o700))
+		file := func(name string) File { return File{filepath.Join(dir, name), []byte(name)} }
+		err := WriteFiles(file("a"), file(second), file("c"))
+		must.Equal(t, err == nil, second == "b")
+		entries, err := os.ReadDir(dir)
+		must.OK(t, err)
+		var got []string
+		for _, e := range entries {
+			if got = append(got, e.Name()); !e.IsDir() {
+				must.Equal(t, string(testkit.Read(t, dir, e.Name())), e.Name())
+			}
+		}
+		must.Equal(t, got, want)
 	}
 }
