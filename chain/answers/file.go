@@ -128,10 +128,11 @@ func (f *file) sync(to int64) error {
 	if to <= synced {
 		return nil
 	}
-	err := out.Sync()
-	if err == nil && synced == 0 {
-		err = disk.SyncDir(filepath.Dir(f.path))
+	syncs := []func() error{out.Sync}
+	if synced == 0 { // the file may be new
+		syncs = append(syncs, func() error { return disk.SyncDir(filepath.Dir(f.path)) })
 	}
+	err := disk.Together(syncs...)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err == nil {

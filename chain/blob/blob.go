@@ -127,14 +127,15 @@ func (s *Store) put(want Digest, data []byte, quota int64) error {
 func (s *Store) write(d Digest, data []byte) error {
 	path := s.path(d)
 	dir := filepath.Dir(path)
-	err := os.Mkdir(dir, 0o700)
-	if err == nil {
-		err = disk.SyncDir(s.dir)
-	}
-	if err != nil && !errors.Is(err, fs.ErrExist) {
+	write := func() error { return disk.WriteFile(path, data) }
+	switch err := os.Mkdir(dir, 0o700); {
+	case err == nil: // until both have ended, the lock keeps other writers out of the new directory
+		return disk.Together(write, func() error { return disk.SyncDir(s.dir) })
+	case errors.Is(err, fs.ErrExist):
+		return write()
+	default:
 		return fmt.Errorf("put blob: %w", err)
 	}
-	return disk.WriteFile(path, data)
 }
 
 // Get reads a blob of at most max bytes and checks its digest.

@@ -40,7 +40,7 @@ func TestNothingLeavesBeforeItIsOnDisk(t *testing.T) {
 	trace := func(id string) string { return filepath.Join(c.sockets, id+".trace") }
 	for _, id := range c.ids {
 		c.specs[id].Marks = filepath.Join(c.sockets, id+".marks")
-		c.wrap[id] = []string{"strace", "-f", "-y", "-s", "64", "-o", trace(id), "-e", "trace=write,pwrite64,fsync,fdatasync,renameat,renameat2,rename"}
+		c.wrap[id] = []string{"strace", "-f", "-y", "-s", "64", "-o", trace(id), "-e", "trace=write,pwrite64,fsync,fdatasync,renameat,renameat2,rename,mkdirat"}
 	}
 	c.start()
 	leader := c.leader() // acknowledges records that are on its own disk; a follower waits for it
@@ -215,8 +215,14 @@ func judge(calls []*sysCall) (faults []string, seen map[string]int) {
 	return faults, seen
 }
 
-// blobOnDisk: fsync of the temporary file, rename, fsync of the directory.
+// blobOnDisk: fsync of the temporary file, rename, fsync of the directory, and of its parent if it is new.
 func blobOnDisk(calls []*sysCall, from, to int) bool {
+	for _, c := range calls {
+		isNew := c.name == "mkdirat" && c.began > from && c.ended < to && strings.Contains(c.text, "/blobs/") && strings.HasSuffix(c.text, "= 0")
+		if isNew && !synced(calls, named("blobs"), c.ended, to) {
+			return false
+		}
+	}
 	for _, c := range calls {
 		if !strings.HasPrefix(c.name, "rename") || c.began < from || c.ended > to || !strings.Contains(c.text, "/blobs/") {
 			continue
