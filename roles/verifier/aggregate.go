@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/crypto/he"
+	"statnet/internal/disk"
 )
 
 // aggregate is what a verifier computes from a list of answers: the TALLY of a sum that may be
@@ -163,9 +164,10 @@ func noteCiphertexts(a *record.Answer, seen map[record.Hash]bool) (duplicate boo
 // storeAggregate stores the blobs that other nodes fetch by digest: the list and, if the sum may be
 // decrypted, its component c0, which the querier needs.
 func (v *Verifier) storeAggregate(c *aggregate) error {
-	if err := v.Ledger.PutList(c.body.List, c.list); err != nil || !c.outcome.Opened() || c.sum == nil {
-		return err
+	putList := func() error { return v.Ledger.PutList(c.body.List, c.list) }
+	if !c.outcome.Opened() || c.sum == nil {
+		return putList()
 	}
 	c0 := c.sum.C0()
-	return v.Ledger.PutBlob(sha256.Sum256(c0), c0)
+	return disk.Together(putList, func() error { return v.Ledger.PutBlob(sha256.Sum256(c0), c0) })
 }
