@@ -7,6 +7,8 @@ import (
 	"math"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/roles/node"
@@ -67,7 +69,7 @@ func (q *Querier) register(ctx context.Context, ask Request) (*registeredQuery, 
 }
 
 // submit plans and submits a query once. It stores the one-time key and the signed QUERY before it
-// sends them, so that the result of an interrupted query can be fetched later.
+// sends that record, so that the result of an interrupted query can be fetched later.
 func (q *Querier) submit(ctx context.Context, ask Request) (*registeredQuery, error) {
 	if err := q.waitForLedger(ctx, acceptsQueries); err != nil { // the key may have been retired since the last attempt
 		return nil, err
@@ -104,17 +106,22 @@ func (q *Querier) submit(ctx context.Context, ask Request) (*registeredQuery, er
 	if err != nil {
 		return nil, err
 	}
-	if err := q.storeQuery(r, secret); err != nil {
-		return nil, err
+	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
+	defer cancel()
+	// Servers fetch the public key from the verifiers, and their key-switch proofs refer to it. It is of no
+	// use without the QUERY, so it need not wait for the disk.
+	var upload errgroup.Group
+	upload.Go(func() error { return q.Verifiers.PutBlob(ctx, p.record.QuerierKey[:], p.key.public()) })
+	if err = q.storeQuery(r, secret); err == nil {
+		err = q.linkAttempt(ask.attempts, r.id)
 	}
-	if err := q.linkAttempt(ask.attempts, r.id); err != nil {
+	if err != nil {
+		cancel()
+		_ = upload.Wait()
 		return nil, err
 	}
 	q.sent = r.id
-	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
-	defer cancel()
-	// Servers fetch the public key from the verifiers, and their key-switch proofs refer to it.
-	if err := q.Verifiers.PutBlob(ctx, p.record.QuerierKey[:], p.key.public()); err != nil {
+	if err := upload.Wait(); err != nil {
 		return nil, q.unreachableError(context.WithoutCancel(ctx), registering, err)
 	}
 	_, err = q.Verifiers.Submit(ctx, leaf)
