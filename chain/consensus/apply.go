@@ -123,8 +123,8 @@ func (n *Node) applyCommand(tx *bolt.Tx, l *raft.Log) (a applyResult, err error)
 	return applyResult{index: res.Index}, nil
 }
 
-// observeLeaf updates the metrics, and tells cutLoop and signLoop what a new
-// leaf requires of them.
+// observeLeaf updates the metrics, and tells cutLoop, announceLoop and signLoop
+// what a new leaf requires of them.
 func (n *Node) observeLeaf(res fsm.Result) {
 	n.leafMetrics.observe(res, n.cfg.Now())
 	if res.WantsCut {
@@ -133,6 +133,10 @@ func (n *Node) observeLeaf(res fsm.Result) {
 	if res.Type == record.TypeCut {
 		n.wantsCut = res.WantsCut
 		n.toSign = append(n.toSign, signJob{size: res.Index + 1, root: n.replica.Tree.Root()})
+		select {
+		case n.cutCommitted <- struct{}{}:
+		default:
+		}
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	bolt "go.etcd.io/bbolt"
+
 	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/chain/internal/ledger"
@@ -17,6 +19,7 @@ import (
 	"statnet/chain/note"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 // lineOf returns a verifier's cosignature on an arbitrary checkpoint.
@@ -155,6 +158,26 @@ func TestAdoptNote(t *testing.T) {
 			t.Errorf("%s: newest is %d with %d lines, woken %v; want %d, %d, %v", tt.name, n.replica.Newest.Size, len(n.replica.Newest.Lines), woken, tt.now, tt.lines, tt.wakes)
 		}
 	}
+}
+
+// TestOnlyReadersGetANoteBeforeItIsStored blocks the writer of ledger.db while a note is adopted.
+func TestOnlyReadersGetANoteBeforeItIsStored(t *testing.T) {
+	t.Parallel()
+	l, _ := ledgertest.Asking(t, 1)
+	n := still(t, l)
+	s := ledgertest.Verified(t, n, l.Note(l.State.Size()))
+	adopted := make(chan error, 1)
+	must.OK(t, n.replica.DB.Update(func(*bolt.Tx) error {
+		go func() { adopted <- n.adoptNote(s) }()
+		size, err := n.Wait(testkit.Within(t, testkit.Patience), s.Size-1)
+		must.OK(t, err)
+		must.Equal(t, size, s.Size)
+		must.Equal(t, n.Checkpoint(), s.Note)
+		must.Equal(t, n.replica.NewestNote().Size, 0)
+		return nil
+	}))
+	must.OK(t, <-adopted)
+	must.Equal(t, n.replica.NewestNote().Size, s.Size)
 }
 
 // TestCompleteNotes checks that held cosignatures count once they form a quorum

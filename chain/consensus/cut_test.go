@@ -1,8 +1,10 @@
 package consensus
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"net"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -11,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"statnet/chain/fsm"
+	"statnet/chain/internal/ledger"
 	"statnet/chain/internal/ledgertest"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
@@ -130,6 +133,77 @@ func TestOneCutForAll(t *testing.T) {
 	if got != 1 {
 		t.Errorf("%d CUTs for 20 records at once, want 1", got)
 	}
+}
+
+// heldConn is a Raft connection that calls hold before each write.
+type heldConn struct {
+	net.Conn
+	hold func(data []byte)
+}
+
+func (c heldConn) Write(data []byte) (int, error) {
+	c.hold(data)
+	return c.Conn.Write(data)
+}
+
+// TestACutDoesNotWaitForItsRecord keeps a QUERY from the followers. The leader must store its CUT and
+// append it behind the QUERY, but may apply neither.
+func TestACutDoesNotWaitForItsRecord(t *testing.T) {
+	t.Parallel()
+	nonce := [16]byte([]byte("a nonce to watch"))
+	held, release := context.WithCancel(t.Context())
+	defer release()
+	h := started(t, fsmtest.Options{}, func(c *Config) {
+		dial := c.Dial
+		c.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+			conn, err := dial(ctx, address)
+			return heldConn{conn, func(data []byte) {
+				if bytes.Contains(data, nonce[:]) {
+					<-held.Done()
+				}
+			}}, err
+		}
+	})
+	first := h.keygenAndAsk("v1")
+	h.cosigned(first.index + 2)
+	id := h.leader()
+	leader := h.node(id)
+	h.eventually("the first query's results", func() bool { return leader.pending.Load() == 0 })
+	first.record.Nonce = nonce
+	query := h.keys.Seal("querier/dr-a", &first.record)
+	var submit sync.WaitGroup
+	defer submit.Wait()
+	defer release()
+	submit.Go(func() { _, _ = leader.Submit(held, query) })
+	var cut []byte
+	h.eventually("a CUT behind the QUERY", func() bool {
+		last := h.lastIndex(id)
+		if cut = h.entry(id, last).Data; bytes.HasSuffix(h.entry(id, last-1).Data, query) && len(cut) > 0 {
+			return true
+		}
+		cut = nil
+		return leader.raftIfLeader() == nil
+	})
+	if cut == nil {
+		return // a busy machine has caused an election
+	}
+	stored, err := leader.replica.ReadValue(ledger.BucketState, "cut")
+	must.OK(t, err)
+	must.Equal(t, stored, cut[32:])
+	leader.View(func(s *fsm.State) { must.Equal(t, len(s.OpenQueries()), 1) })
+}
+
+// TestOnlyAnAcceptedRecordOfAQueryForeseesACut checks that a querier cannot cause CUTs with refused records.
+func TestOnlyAnAcceptedRecordOfAQueryForeseesACut(t *testing.T) {
+	t.Parallel()
+	l, id := ledgertest.Asking(t, 1)
+	n := still(t, l)
+	late := l.QueryRecord()
+	late.NotAfter = 1
+	must.Equal(t, n.foreseesCut(l.Seal("querier/dr-a", l.QueryRecord())), true)
+	must.Equal(t, n.foreseesCut(l.Seal("verifier/v1", l.TallyRecord(id))), true)
+	must.Equal(t, n.foreseesCut(l.Seal("querier/dr-a", late)), false)
+	must.Equal(t, n.foreseesCut(l.Seal("verifier/v1", l.CutRecord())), false)
 }
 
 // TestCutIsSignedWithoutCommitTimeout checks that followers sign the newest CUT although no record

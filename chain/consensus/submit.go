@@ -101,6 +101,8 @@ func (n *Node) forward(ctx context.Context, r *raft.Raft, leader raft.ServerID, 
 	return n.cfg.Peers.Forward(ctx, string(leader), leaf)
 }
 
+var errNotLeader = fmt.Errorf("%w: not the leader", chain.ErrUnavailable)
+
 // Lead submits a leaf that another verifier has forwarded. Unlike [Node.Submit]
 // it fails if this node is not the leader, so two verifiers never forward a
 // leaf to each other in a loop.
@@ -114,7 +116,7 @@ func (n *Node) Lead(ctx context.Context, leaf []byte) (uint64, error) {
 	}
 	r := n.raftIfLeader()
 	if r == nil || n.AwaitsUpgrade() {
-		return 0, fmt.Errorf("%w: not the leader", chain.ErrUnavailable)
+		return 0, errNotLeader
 	}
 	return n.applyAsLeader(ctx, r, cmd, leaf)
 }
@@ -125,6 +127,12 @@ func (n *Node) applyAsLeader(ctx context.Context, r *raft.Raft, cmd, leaf []byte
 	if err := n.admitRecord(leaf); err != nil {
 		return 0, err
 	}
+	return n.applyAdmitted(ctx, r, cmd, leaf)
+}
+
+// applyAdmitted is [Node.applyAsLeader] for a record that has passed [Node.admitRecord]. It appends
+// a CUT without the replica's lock, which is held while the record before it is written.
+func (n *Node) applyAdmitted(ctx context.Context, r *raft.Raft, cmd, leaf []byte) (uint64, error) {
 	if err := n.checkRoomForRecord(); err != nil {
 		return 0, err
 	}
@@ -134,9 +142,19 @@ func (n *Node) applyAsLeader(ctx context.Context, r *raft.Raft, cmd, leaf []byte
 	if err := n.refreshTimeFor(ctx, leaf); err != nil {
 		return 0, err
 	}
+	alone := n.pending.Add(1) == 1 // otherwise the record may meet another state, and can share a CUT
+	needsCut := alone && n.foreseesCut(leaf)
 	future := r.Apply(cmd, enqueueTimeout)
+	if needsCut {
+		n.cutSoon.Store(true)
+		n.replica.Changed.Broadcast()
+	}
 	done := make(chan error, 1)
-	go func() { done <- future.Error() }() // returns when the entry is applied, leadership is lost, or Raft stops
+	go func() {
+		err := future.Error() // returns when the entry is applied, leadership is lost, or Raft stops
+		n.pending.Add(-1)
+		done <- err
+	}()
 	select {
 	case err := <-done:
 		if err != nil {
