@@ -1,8 +1,10 @@
 package consensus
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"net"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -11,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"statnet/chain/fsm"
+	"statnet/chain/internal/ledger"
 	"statnet/chain/internal/ledgertest"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
@@ -30,6 +33,9 @@ func TestCutClock(t *testing.T) {
 		{"an event with the CUT", cutClock{}, cutView{last: 5, wants: true, busy: true}, now + 20},
 		{"an event 20 ms after the CUT", cutClock{last: 5, cutAt: now - 20}, cutView{last: 5, wants: true, busy: true}, now},
 		{"an event 15 ms after the CUT", cutClock{last: 5, cutAt: now - 15}, cutView{last: 5, wants: true, busy: true}, now + 5},
+		{"a lone record with the CUT", cutClock{last: 4, cutAt: now - 40}, cutView{last: 5, alone: true}, now},
+		{"a lone record with two CUTs in 30 ms", cutClock{last: 4, cutAt: now - 30}, cutView{last: 5, alone: true}, now + 10},
+		{"a lone record with two CUTs at once", cutClock{last: 4, cutAt: now}, cutView{last: 5, alone: true}, now + 20},
 		{"a start after an outage", cutClock{}, cutView{last: 5, late: true}, now + 20},
 		{"leaves", cutClock{}, cutView{last: 5, busy: true}, now + 1000},
 		{"leaves for 900 ms", cutClock{last: 5, cutAt: now - 2000, busyAt: now - 900}, cutView{last: 5, busy: true}, now + 100},
@@ -130,6 +136,77 @@ func TestOneCutForAll(t *testing.T) {
 	if got != 1 {
 		t.Errorf("%d CUTs for 20 records at once, want 1", got)
 	}
+}
+
+// heldConn is a Raft connection that calls hold before each write.
+type heldConn struct {
+	net.Conn
+	hold func(data []byte)
+}
+
+func (c heldConn) Write(data []byte) (int, error) {
+	c.hold(data)
+	return c.Conn.Write(data)
+}
+
+// TestACutDoesNotWaitForItsRecord keeps a QUERY from the followers. The leader must store its CUT and
+// append it behind the QUERY, but may apply neither.
+func TestACutDoesNotWaitForItsRecord(t *testing.T) {
+	t.Parallel()
+	nonce := [16]byte([]byte("a nonce to watch"))
+	held, release := context.WithCancel(t.Context())
+	defer release()
+	h := started(t, fsmtest.Options{}, func(c *Config) {
+		dial := c.Dial
+		c.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+			conn, err := dial(ctx, address)
+			return heldConn{conn, func(data []byte) {
+				if bytes.Contains(data, nonce[:]) {
+					<-held.Done()
+				}
+			}}, err
+		}
+	})
+	first := h.keygenAndAsk("v1")
+	h.cosigned(first.index + 2)
+	id := h.leader()
+	leader := h.node(id)
+	h.eventually("the first query's results", func() bool { return leader.pending.Load() == 0 })
+	first.record.Nonce = nonce
+	query := h.keys.Seal("querier/dr-a", &first.record)
+	var submit sync.WaitGroup
+	defer submit.Wait()
+	defer release()
+	submit.Go(func() { _, _ = leader.Submit(held, query) })
+	var cut []byte
+	h.eventually("a CUT behind the QUERY", func() bool {
+		last := h.lastIndex(id)
+		if cut = h.entry(id, last).Data; bytes.HasSuffix(h.entry(id, last-1).Data, query) && len(cut) > 0 {
+			return true
+		}
+		cut = nil
+		return leader.raftIfLeader() == nil
+	})
+	if cut == nil {
+		return // a busy machine has caused an election
+	}
+	stored, err := leader.replica.ReadValue(ledger.BucketState, "cut")
+	must.OK(t, err)
+	must.Equal(t, stored, cut[32:])
+	leader.View(func(s *fsm.State) { must.Equal(t, len(s.OpenQueries()), 1) })
+}
+
+// TestOnlyAnAcceptedRecordOfAQueryForeseesACut checks that a querier cannot cause CUTs with refused records.
+func TestOnlyAnAcceptedRecordOfAQueryForeseesACut(t *testing.T) {
+	t.Parallel()
+	l, id := ledgertest.Asking(t, 1)
+	n := still(t, l)
+	late := l.QueryRecord()
+	late.NotAfter = 1
+	must.Equal(t, n.foreseesCut(l.Seal("querier/dr-a", l.QueryRecord())), true)
+	must.Equal(t, n.foreseesCut(l.Seal("verifier/v1", l.TallyRecord(id))), true)
+	must.Equal(t, n.foreseesCut(l.Seal("querier/dr-a", late)), false)
+	must.Equal(t, n.foreseesCut(l.Seal("verifier/v1", l.CutRecord())), false)
 }
 
 // TestCutIsSignedWithoutCommitTimeout checks that followers sign the newest CUT although no record
