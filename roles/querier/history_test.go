@@ -140,7 +140,7 @@ func TestNothingIsAskedThatCannotBeKept(t *testing.T) {
 		q.Dir = filepath.Join(q.Dir, "file")
 		testkit.Write(t, q.Dir, "")
 		_, err := q.Run(t.Context(), lastHour(q))
-		if err == nil || !strings.Contains(textOf(err), "store the query and its key") || len(w.Taken) != 0 {
+		if err == nil || !strings.Contains(textOf(err), "store the query and its key") || len(w.Taken) != 0 || len(w.Blobs) != 0 {
 			t.Errorf("Answer = %v; %d queries on the ledger", err, len(w.Taken))
 		}
 		if _, err := q.History(); err == nil {

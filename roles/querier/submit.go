@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"os"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -106,17 +107,20 @@ func (q *Querier) submit(ctx context.Context, ask Request) (*registeredQuery, er
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
-	defer cancel()
+	if err := os.MkdirAll(q.queryDir(r.id), 0o700); err != nil { // a querier that can store nothing uploads nothing
+		return nil, fmt.Errorf("store the query and its key: %w", err)
+	}
 	// Servers fetch the public key from the verifiers, and their key-switch proofs refer to it. It is of no
 	// use without the QUERY, so it need not wait for the disk.
+	uploading, stopUpload := context.WithTimeout(ctx, submitTimeout)
+	defer stopUpload()
 	var upload errgroup.Group
-	upload.Go(func() error { return q.Verifiers.PutBlob(ctx, p.record.QuerierKey[:], p.key.public()) })
+	upload.Go(func() error { return q.Verifiers.PutBlob(uploading, p.record.QuerierKey[:], p.key.public()) })
 	if err = q.storeQuery(r, secret); err == nil {
 		err = q.linkAttempt(ask.attempts, r.id)
 	}
 	if err != nil {
-		cancel()
+		stopUpload()
 		_ = upload.Wait()
 		return nil, err
 	}
@@ -124,6 +128,8 @@ func (q *Querier) submit(ctx context.Context, ask Request) (*registeredQuery, er
 	if err := upload.Wait(); err != nil {
 		return nil, q.unreachableError(context.WithoutCancel(ctx), registering, err)
 	}
+	ctx, cancel := context.WithTimeout(ctx, submitTimeout) // a slow disk must not use up the verifiers' time
+	defer cancel()
 	_, err = q.Verifiers.Submit(ctx, leaf)
 	if _, refusal := quorum.Refusal(err); err != nil && !refusal {
 		return nil, q.unreachableError(context.WithoutCancel(ctx), registering, err)
