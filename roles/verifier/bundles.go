@@ -65,11 +65,11 @@ func (v *Verifier) fetchBundle(ctx context.Context, id string, refs []batchRef) 
 		lists, packs, err = samples.DecodeBundle(bundle, len(refs))
 		return err
 	})
-	if err == nil {
-		return lists, packs
+	if err != nil {
+		lists, packs = nil, nil
 	}
-	if time.Since(asked) >= bundleTimeout {
+	if time.Since(asked) >= time.Duration(max(len(lists), 1))*peerBlobTimeout { // single calls would have timed out
 		v.silent.Store(id, true)
 	}
-	return nil, nil
+	return lists, packs
 }

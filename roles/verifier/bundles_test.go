@@ -109,3 +109,50 @@ func TestANewVerifierFetchesListsAndPacksInBundles(t *testing.T) {
 		})
 	}
 }
+
+// slowPeers give one BATCH in each bundle, just before the call would time out.
+type slowPeers struct{ servingPeers }
+
+func (p slowPeers) Named(ctx context.Context, id string, name []byte, limit int64, check func([]byte) error) ([]byte, error) {
+	time.Sleep(bundleTimeout - time.Millisecond)
+	return p.servingPeers.Named(ctx, id, append(name[:30:30], 0, 1), limit, check)
+}
+
+func TestAPeerThatDripsBundlesIsAskedOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := batchBench(t)
+		all, x := b.provenBatches(t, 2), noIndex(t)
+		refs := orFatal(b.listBatchesAfter(all[0].Previous, 2))(t)
+		all[0].Previous = 0
+		must.OK(t, x.Begin(nil))
+		must.OK(t, x.AddAll(all...))
+		b.Peers = slowPeers{servingPeers{by: map[string]*Verifier{"v2": {Index: x, Ledger: b.Ledger, pool: b.pool}}, calls: new(atomic.Int64)}}
+		for _, want := range []int{1, 0} {
+			lists, _ := b.fetchBundle(t.Context(), "v2", refs)
+			must.Equal(t, len(lists), want)
+		}
+	})
+}
+
+// countedBundles counts the calls for bundles, and has none.
+type countedBundles struct {
+	Peers
+	calls *int
+}
+
+func (p countedBundles) Named(_ context.Context, _ string, _ []byte, limit int64, _ func([]byte) error) ([]byte, error) {
+	if limit == samples.MaxBundle {
+		*p.calls++
+	}
+	return nil, blob.ErrNotFound
+}
+
+func TestAListThatNoPeerHasIsRetriedWithoutBundles(t *testing.T) {
+	b, calls := batchBench(t), 0
+	b.provenBatches(t, maxIndexLag+2)
+	b.Index, b.Peers = noIndex(t), countedBundles{b.Peers, &calls}
+	for range 3 {
+		must.Is(t, b.updateIndex(t.Context()), blob.ErrNotFound)
+		must.Equal(t, calls, len(b.peerIDs()))
+	}
+}
