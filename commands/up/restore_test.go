@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"statnet/config"
-	"statnet/roles/node/backup"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -20,7 +19,7 @@ func TestReadersGetOnlyACosignedLedger(t *testing.T) {
 		files      int
 	}{{config.RoleServer, true, 2}, {config.RoleOperator, true, 6}, {config.RoleServer, false, 0}, {config.RoleGateway, true, 0}} {
 		cfg := &config.Node{Role: tt.role, DataDir: t.TempDir()}
-		must.OK(t, restoreNode(cfg, backup.Folder{}, rebuiltLedger{isCosigned: tt.isCosigned}, rebuilt))
+		must.OK(t, rebuiltLedger{isCosigned: tt.isCosigned}.copyForReader(cfg, rebuilt))
 		files, err := filepath.Glob(filepath.Join(cfg.DataDir, "*"))
 		must.OK(t, err)
 		must.Equal(t, len(files), tt.files)
