@@ -17,6 +17,7 @@ import (
 	"statnet/chain/internal/ledgertest"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -188,12 +189,30 @@ func TestACutDoesNotWaitForItsRecord(t *testing.T) {
 		return leader.raftIfLeader() == nil
 	})
 	if cut == nil {
-		return // a busy machine has caused an election
+		t.Skip("a busy machine has caused an election")
 	}
 	stored, err := leader.replica.ReadValue(ledger.BucketState, "cut")
 	must.OK(t, err)
 	must.Equal(t, stored, cut[32:])
 	leader.View(func(s *fsm.State) { must.Equal(t, len(s.OpenQueries()), 1) })
+}
+
+// TestALostNoteFormsAgain cuts the power of all verifiers after readers have got a note that none has stored.
+func TestALostNoteFormsAgain(t *testing.T) {
+	level.SkipIfQuick(t)
+	t.Parallel()
+	h := started(t, fsmtest.Options{}, func(*Config) {})
+	first := h.keygenAndAsk("v1")
+	h.cosigned(first.index + 2)
+	older := h.node("v1").Checkpoint()
+	served := h.ask("v1", first.record).index + 2
+	h.cosigned(served)
+	h.stopAll()
+	for _, id := range h.ids {
+		h.with(id, func(n *Node) { must.OK(t, n.replica.WriteValue(ledger.BucketNote, "newest", older)) })
+	}
+	h.start(h.ids...)
+	h.cosigned(served)
 }
 
 // TestOnlyAnAcceptedRecordOfAQueryForeseesACut checks that a querier cannot cause CUTs with refused records.

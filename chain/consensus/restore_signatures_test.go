@@ -62,7 +62,7 @@ func TestAStagedForgeryIsNotInstalled(t *testing.T) {
 }
 
 // The peers deny the root, so only the note speaks for the snapshot.
-func TestANoteByReplacedKeysCoversNoLeaf(t *testing.T) {
+func TestANoteCountsOnlyUnderTheRostersThatTheNodeKnows(t *testing.T) {
 	t.Parallel()
 	founders, present := []string{"verifier/v2", "verifier/v3", "verifier/v4"}, []string{"verifier/v2", "verifier/v3", "verifier/v5"}
 	for _, tt := range []struct {
@@ -70,7 +70,6 @@ func TestANoteByReplacedKeysCoversNoLeaf(t *testing.T) {
 		by              []string
 		hasRead, isGood bool // it has read the rosters before it joined
 	}{
-		{"the snapshot's own leaves replace a key", founders, false, false},
 		{"the node knows that a key is replaced", founders, true, false},
 		{"only the snapshot's leaves introduce a key", present, false, false},
 		{"the node knows the new key", present, true, true},

@@ -52,7 +52,7 @@ type Past struct {
 // proofs, the queriers dr-a and dr-b, and patients that are numbered from p-0001.
 func New(l *fsmtest.Ledger, folder backup.Folder) *Past {
 	l.T.Helper()
-	l.State.AssumeCheckpointed("") // a restore verifies every signature
+	l.State.AssumeCheckpointed("") // verifying what it has just signed would only cost time
 	l.State.SetLeaves(l.LeafAt)
 	l.State.SetCommitments(fsmtest.EveryEpoch{})
 	l.T.Cleanup(func() { l.Leaves = nil }) // so that fsmtest does not replay them
