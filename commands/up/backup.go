@@ -164,6 +164,19 @@ func (w *ward) hasBackupIn(chosen string) bool {
 	return err == nil && folder.Check() == nil
 }
 
+// updateBackupAround calls sayReady and [ward.updateBackup]. An ordinary start is ready first, because its NAS may be absent.
+// A restore has just read the backup, and its operator checks it with status, which fails until the issuer has read it too.
+func (w *ward) updateBackupAround(ctx context.Context, sayReady func(), operator *node.Node, c *console) error {
+	if !w.isRestored {
+		sayReady()
+	}
+	err := w.updateBackup(ctx, operator, c)
+	if w.isRestored && ctx.Err() == nil {
+		sayReady()
+	}
+	return err
+}
+
 // updateBackup waits until the issuer has brought the backup up to date, and saves the keys again, which may have changed.
 // It runs after the start, because an absent NAS can block for long.
 func (w *ward) updateBackup(ctx context.Context, operator *node.Node, c *console) error {

@@ -106,7 +106,7 @@ func (r *roster) awaitReady(ctx context.Context, w *ward, c *console) error {
 		}
 	})
 	return c.await(ctx, "the collective key, which needs every server", func() error {
-		if err := r.ledger.Until(ctx, hasKey); err != nil || !w.awaitsShares {
+		if err := r.ledger.Until(ctx, hasKey); err != nil || !w.isRestored {
 			return err
 		}
 		return r.awaitShares(ctx, c)

@@ -67,14 +67,16 @@ func runServices(ctx context.Context, o options, w *ward, r *roster, moved bool,
 	for _, n := range left {
 		c.print("%s has left the roster, and its service is disabled.", n.path)
 	}
-	c.print("%s", readyText(w, r, "sudo "))
-	now := health.Of(ctx, r.operator)
-	warnOfHold(now, c)
-	for _, line := range backlogOf(now) {
-		c.progress("%s", line)
+	sayReady := func() {
+		c.print("%s", readyText(w, r, "sudo "))
+		now := health.Of(ctx, r.operator)
+		warnOfHold(now, c)
+		for _, line := range backlogOf(now) {
+			c.progress("%s", line)
+		}
+		deskErr = reportDesk(o, deskErr, c)
 	}
-	deskErr = reportDesk(o, deskErr, c)
-	err := w.updateBackup(ctx, r.operator, c)
+	err := w.updateBackupAround(ctx, sayReady, r.operator, c)
 	if err != nil && o.backupTo == "" {
 		warnOfBackup(err, c)
 		return deskErr
