@@ -52,7 +52,7 @@ func measureWard(b *testing.B, build string, use func(*homeWard)) {
 }
 
 // childrenCPU returns the CPU time of the descendants that have ended.
-func childrenCPU(b *testing.B) time.Duration {
+func childrenCPU(b testing.TB) time.Duration {
 	var used syscall.Rusage
 	must.OK(b, syscall.Getrusage(syscall.RUSAGE_CHILDREN, &used))
 	return time.Duration(used.Utime.Nano() + used.Stime.Nano())

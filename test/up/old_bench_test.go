@@ -18,13 +18,14 @@ import (
 	"statnet/test/testkit"
 )
 
-// BenchmarkOldWard reports the CPU time of all processes for two operations on a simulated ward of 30 beds. It is
+// BenchmarkOldWard reports the CPU time of all processes for three operations on a simulated ward of 30 beds. It is
 // $STATNET_DAYS old, by default 92, which makes 100,000 records.
 //
 //	restore  from up --restore until every node is healthy and the backup is current
 //	new      from the enrolment of a verifier until it is healthy, and a doctor has a verified result
+//	return   the same for that verifier after it has lost its disk, from its backup file
 //
-// The polls of status are included. If $STATNET_BENCH_BASELINE names another binary, that one does the same.
+// The status commands that poll for health are not counted. If $STATNET_BENCH_BASELINE names another binary, that one does the same.
 func BenchmarkOldWard(b *testing.B) {
 	level.SkipUnlessLong(b, "every node reads 100,000 records")
 	days, err := strconv.Atoi(cmp.Or(os.Getenv("STATNET_DAYS"), "92"))
@@ -45,20 +46,22 @@ func measureOldWard(b *testing.B, base int, past oldBackup) {
 	must.OK(b, os.CopyFS(nas, os.DirFS(past.nas)))
 	past.nas = nas
 	measure := func(name string, do func()) {
-		before := descendantsCPU(b)
+		before := descendantsCPU(b) - w.pollCPU
 		w.step(name, do)
-		used := descendantsCPU(b) - before
+		used := descendantsCPU(b) - w.pollCPU - before
 		b.Logf("%s: %v of CPU time", name, used)
 		b.ReportMetric(used.Seconds(), name+"-cpu-s")
 	}
 
 	measure("restore", func() {
 		w.restoreComputer()
+		w.says("has the whole ledger") // a baseline may be ready before that
 		w.awaitHealthy("verifier/v1", "verifier/v2", "verifier/v3", "verifier/v4", "server/s1", "server/s2", "server/s3")
 	})
 	w.enrolGateway()
 	w.enrolDoctor()
 	measure("new", w.replaceVerifier)
+	measure("return", w.returnVerifier)
 }
 
 // descendantsCPU returns the CPU time of all descendants, whether they run or have ended.

@@ -23,8 +23,8 @@ import (
 )
 
 // TestAnOldWardTakesNewNodes restores a simulated ward that is $STATNET_DAYS old, by default 365. Then a gateway and a
-// doctor enrol, a doctor returns after 30 days, the gateway is restored, and a verifier is replaced. Each must get to the
-// right result, although no command but status is repeated. The test logs the time of each step.
+// doctor enrol, a doctor returns after 30 days, the gateway is restored, and a verifier is replaced and returns. Each must
+// get to the right result, although no command but status is repeated. The test logs the time of each step.
 func TestAnOldWardTakesNewNodes(t *testing.T) {
 	level.SkipUnlessLong(t, "every node reads the ledger of a year")
 	days, err := strconv.Atoi(cmp.Or(os.Getenv("STATNET_DAYS"), "365"))
@@ -33,12 +33,17 @@ func TestAnOldWardTakesNewNodes(t *testing.T) {
 	w.Reading = time.Duration(days) * 10 * time.Second
 
 	w.step("the past is simulated", func() { w.past = saveOldWard(t, w.base, days, min(30, days/2)) })
-	w.step("the computer is restored", w.restoreComputer)
+	w.step("the computer is restored", func() {
+		beforeReady, _, _ := strings.Cut(w.restoreComputer(), "\nready: ")
+		must.Contains(t, beforeReady, "has the whole ledger")
+		must.Equal(t, len(harness.Decode[health.Cluster](t, w.operateOnce("status", "--output", "json")).Lost), 0)
+	})
 	w.step("a gateway enrols", w.enrolGateway)
 	w.step("a doctor enrols", w.enrolDoctor)
 	w.step("a doctor returns", func() { w.checkResult(filepath.Join(w.past.doctor, "node.yaml")) })
 	w.step("the gateway is restored", w.restoreGateway)
 	w.step("a verifier is replaced", w.replaceVerifier)
+	w.step("that verifier returns", w.returnVerifier)
 	w.step("the ward starts with a quorum that needs the new verifier", w.restartWithoutV3)
 }
 
@@ -48,7 +53,8 @@ type agedWard struct {
 	t    testing.TB
 	past *oldBackup
 
-	stopUp func(os.Signal) // ends the up that has restored the ward
+	stopUp  func(os.Signal) // ends the up that has restored the ward
+	pollCPU time.Duration   // of the status commands of awaitHealthy
 
 	input  *harness.Input // of the new patients
 	window []string       // flags of a query about them
@@ -92,7 +98,9 @@ func (w *agedWard) enrolOnce(id string, flags []string, further ...string) (prin
 func (w *agedWard) awaitHealthy(paths ...string) {
 	w.t.Helper()
 	w.WaitFor(func() error {
+		before := childrenCPU(w.t)
 		out, _, _ := harness.Run(w.t, "status", "--config", w.File("op-1"), "--output", "json")
+		w.pollCPU += childrenCPU(w.t) - before
 		nodes, longest := map[string]health.Node{}, uint64(0)
 		for _, n := range harness.Decode[health.Cluster](w.t, out).Nodes {
 			nodes[n.Path], longest = n, max(longest, n.LedgerSize)
@@ -123,13 +131,14 @@ func (w *agedWard) checkResult(doctor string) {
 	}
 }
 
-func (w *agedWard) restoreComputer() {
+// restoreComputer returns the output of up --restore once that is ready.
+func (w *agedWard) restoreComputer() (output string) {
 	w.stopUp = w.startRestore(w.past.nas, w.past.passphrase+"\nyes\n") // the ward has no gateway
 	w.says(fmt.Sprintf("The backup has %d records", w.past.records))
 	w.says("No record is lost.")
-	w.t.Logf("up --restore:\n%s", w.says("\nready: "))
-	w.awaitBackup() // the issuer first reads all of it
-	must.Equal(w.t, len(harness.Decode[health.Cluster](w.t, w.operateOnce("status", "--output", "json")).Lost), 0)
+	output = w.says("\nready: ")
+	w.t.Logf("up --restore:\n%s", output)
+	return output
 }
 
 // officer returns the flags that sign a change with the officer's key, which no backup has.
@@ -185,6 +194,19 @@ func (w *agedWard) replaceVerifier() {
 	must.OK(w.t, w.Fleet.Spawn("v5", "verifier", "--config", w.File("v5")))
 	w.operateOnce("roster", "approve", "v5", "--local", "--fingerprint", fingerprintIn(printed), "--yes")
 	w.says("verifier/v4 has left the roster")
+	w.awaitHealthy("verifier/v5")
+	w.checkResult(w.File("dr-c"))
+}
+
+// returnVerifier takes v5 out of the ward's folder, where it could have no backup file of its own, and restores it from
+// such a file on a new disk.
+func (w *agedWard) returnVerifier() {
+	machine := w.t.TempDir()
+	folder, file := filepath.Join(machine, "v5"), filepath.Join(machine, "v5.age")
+	w.Kill("v5")
+	must.OK(w.t, os.Rename(filepath.Join(w.Dir, "v5"), folder))
+	passphrase := shownPassphrase.FindStringSubmatch(w.once("backup", file, "--config", filepath.Join(folder, "node.yaml")))[1]
+	must.OK(w.t, w.Fleet.Spawn("returned", "verifier", "--config", restoreOnNewCard(w.t, file, passphrase)))
 	w.awaitHealthy("verifier/v5")
 	w.checkResult(w.File("dr-c"))
 }
