@@ -25,7 +25,8 @@ import (
 //	new      from the enrolment of a verifier until it is healthy, and a doctor has a verified result
 //	return   the same for that verifier after it has lost its disk, from its backup file
 //
-// The status commands that poll for health are not counted. If $STATNET_BENCH_BASELINE names another binary, that one does the same.
+// The status commands that poll for health are not counted. If $STATNET_BENCH_BASELINE names another binary, that one
+// does the first two. A release before 0.12 can only replace a lost verifier, so its new is the baseline of return.
 func BenchmarkOldWard(b *testing.B) {
 	level.SkipUnlessLong(b, "every node reads 100,000 records")
 	days, err := strconv.Atoi(cmp.Or(os.Getenv("STATNET_DAYS"), "92"))
@@ -61,7 +62,9 @@ func measureOldWard(b *testing.B, base int, past oldBackup) {
 	w.enrolGateway()
 	w.enrolDoctor()
 	measure("new", w.replaceVerifier)
-	measure("return", w.returnVerifier)
+	if harness.Binary != os.Getenv("STATNET_BENCH_BASELINE") {
+		measure("return", w.returnVerifier)
+	}
 }
 
 // descendantsCPU returns the CPU time of all descendants, whether they run or have ended.
