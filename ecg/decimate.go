@@ -8,7 +8,7 @@ const (
 	MaxRateHz = 2048
 )
 
-// DetectorRate returns the rate at which a [Line] passes samples to the detector and to Sink.Sample.
+// DetectorRate returns the rate at which a [Line] passes samples to the detector and to Sink.Samples.
 // Both rates are in thousandths of a hertz.
 func DetectorRate(rateMilliHz int64) int64 { return divRound(rateMilliHz, decimation(rateMilliHz)) }
 

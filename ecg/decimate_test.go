@@ -48,9 +48,11 @@ func TestDecimationKeepsTheECGBand(t *testing.T) {
 		must.OK(t, err)
 		wave := func(seconds float64) float64 { return 1000 * math.Sin(2*math.Pi*tt.tone*seconds) }
 		samples, worst := int64(0), 0.0
-		sink := ecg.Sink{Sample: func(us int64, microvolts int32) {
-			if samples++; us%1_000_000 > 50_000 && us%1_000_000 < 950_000 { // away from the ends of a segment
-				worst = max(worst, math.Abs(float64(microvolts)-tt.gain*wave(float64(us)/1e6)))
+		sink := ecg.Sink{Samples: func(times []int64, microvolts []int32) {
+			for i, us := range times {
+				if samples++; us%1_000_000 > 50_000 && us%1_000_000 < 950_000 { // away from the ends of a segment
+					worst = max(worst, math.Abs(float64(microvolts[i])-tt.gain*wave(float64(us)/1e6)))
+				}
 			}
 		}}
 		for i := range 3 * tt.hz {

@@ -26,7 +26,6 @@ type lengths struct {
 	seek    int64 // a step is sought within +-seek of the filtered peak
 	hold    int64 // time for which the levels around a step must hold
 	ring    int64 // history kept, a power of two
-	run     int64 // most samples that the filter takes at once
 	reach   int64 // most samples that are read at once
 }
 
@@ -43,7 +42,6 @@ func (c Config) lengths() lengths {
 	need := n.confirm + n.window + 4*n.k + n.delay + max(n.fid+ms(contourMS), max(n.fid, n.seek)+n.hold) + 2
 	for n.ring = 1; n.ring < max(need, n.high+1, n.second/4); n.ring *= 2 {
 	}
-	n.run = min(n.confirm, n.ring-max(n.high, 2*n.low))
 	n.reach = max(n.confirm, n.window, 2*max(n.fid, n.seek, n.hold, ms(contourMS))) + 2
 	return n
 }
@@ -92,8 +90,8 @@ func (f *filter) prime(x int32) {
 	f.m.fill(0)
 }
 
-// put takes samples in microvolts, |x| <= maxInput. They must be at most f.run, and must not cross
-// the end of the rings. Each stage has its own loop, so that its variables fit the registers.
+// put takes samples in microvolts, |x| <= maxInput. They must be at most f.confirm, and must not
+// cross the end of the rings. Each stage has its own loop, so that its variables fit the registers.
 func (f *filter) put(samples ...int32) {
 	if f.n == 0 {
 		f.prime(samples[0])
@@ -103,7 +101,7 @@ func (f *filter) put(samples ...int32) {
 	f.x.mirror(at, n)
 	f.lowPass(f.low.part(at, n), samples, f.x.part(at-f.lengths.low, n), f.x.part(at-2*f.lengths.low, n))
 	f.low.mirror(at, n)
-	f.highPass(f.b.part(at, n), f.low.part(at, n), f.low.part(at-f.high, n), f.low.part(at-f.high>>1, n))
+	f.highPass(f.b.part(at, n), f.low.part(at, n), f.low.part(at-f.high, n), f.low.part(at-f.high/2, n))
 	f.b.mirror(at, n)
 	unknown := min(max(4*f.k-at, 0), int64(n)) // their slope stays 0, as it was primed
 	f.differentiate(at+unknown, n-int(unknown))
@@ -166,8 +164,10 @@ func (f *filter) integrate(m []int64, enter, leave []int32) {
 
 // divRound divides and rounds to nearest, halves away from zero; den > 0.
 func divRound(num, den int64) int64 {
-	sign := num >> 63 // a branch on the sign of a signal is mispredicted too often
-	return (num + (den/2 ^ sign) - sign) / den
+	if num < 0 {
+		return -((-num + den/2) / den)
+	}
+	return (num + den/2) / den
 }
 
 // Microvolts converts a count. The product is below 2^55.
@@ -175,11 +175,12 @@ func (c *Config) Microvolts(count int32) int32 {
 	return microvolts(count, c.NanovoltPerCount)
 }
 
-// microvolts returns divRound(count*nanovoltPerCount, 1000), limited to ±maxInput. It counts from
-// -maxInput, so that one comparison checks both limits, and 32 unsigned bits suffice to divide.
+// microvolts returns divRound(count*nanovoltPerCount, 1000), limited to ±maxInput. That plain form
+// would cost the detector a few per cent. This one counts from -maxInput, so that one comparison
+// checks both limits, and 32 unsigned bits suffice to divide.
 func microvolts(count int32, nanovoltPerCount int64) int32 {
 	nv := int64(count) * nanovoltPerCount
-	raised := uint64(nv + nv>>63 + 500 + 1000*maxInput)
+	raised := uint64(nv + (nv >> 63) + 500 + 1000*maxInput) // the sign rounds halves away from zero
 	if raised > 2000*maxInput {
 		return int32(nv>>63|1) * maxInput
 	}

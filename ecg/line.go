@@ -9,14 +9,13 @@ import (
 // Sink receives the output of a [Line]. Nil functions are skipped. An error
 // aborts the call that caused it, which returns that error.
 type Sink struct {
-	Sample func(atUs int64, microvolts int32) // every sample that the detector receives
-	Beat   func(Peak, Beat) error             // one heartbeat; Peak.Index counts from the line's start
-	Second func(startUs int64) error          // a second with signal begins at startUs (Unix microseconds)
-	Gap    func(fromUs, toUs int64) error     // no samples in [fromUs, toUs)
+	// Samples receives every sample that the detector does, in blocks that it must neither keep nor
+	// change. Times are Unix microseconds.
+	Samples func(atUs []int64, microvolts []int32)
 
-	// Samples receives the same as Sample, in blocks that it must neither keep nor change. Its times
-	// are microseconds from the line's start.
-	Samples func(sinceUs []int64, microvolts []int32)
+	Beat   func(Peak, Beat) error         // one heartbeat; Peak.Index counts from the line's start
+	Second func(startUs int64) error      // a second with signal begins at startUs
+	Gap    func(fromUs, toUs int64) error // no samples in [fromUs, toUs)
 }
 
 // Line is a source with a constant sampling rate: it runs the detector over
@@ -118,8 +117,8 @@ func (l *Line) detect(counts []int32, s *Sink) error {
 		first, run := l.segment+l.det.f.n*l.factor, l.det.nextRun(counts)
 		counts = counts[len(run):]
 		l.peaks = l.det.putRun(run, l.peaks[:0])
-		if s.Sample != nil || s.Samples != nil {
-			l.reportSamples(first, l.det.uv[:len(run)], s)
+		if s.Samples != nil {
+			s.Samples(l.timesOf(first, len(run)), l.det.uv[:len(run)])
 		}
 		if len(l.peaks) > 0 {
 			if err := l.deliverPeaks(*s); err != nil {
@@ -135,33 +134,20 @@ func (l *Line) detect(counts []int32, s *Sink) error {
 	return nil
 }
 
-// reportSamples reports the detector's samples from sample first of the line on.
-func (l *Line) reportSamples(first int64, microvolts []int32, s *Sink) {
-	times := l.times[:len(microvolts)]
-	l.setTimes(times, first)
-	if s.Samples != nil {
-		s.Samples(times, microvolts)
-	}
-	if s.Sample != nil {
-		for i, us := range times {
-			s.Sample(l.startUs+us, microvolts[i])
-		}
-	}
-}
-
-// setTimes writes the times of the detector's samples, in microseconds from the line's start. They
-// are those of [SampleTime], rounded, but come from carrying a remainder instead of dividing.
-func (l *Line) setTimes(times []int64, first int64) {
+// timesOf returns the labels of n of the detector's samples, from sample first of the line on. It
+// carries a remainder, which spares the two divisions of [SampleTime] and labelUs for each.
+func (l *Line) timesOf(first int64, n int) []int64 {
 	ns, rest := exactTime(first, l.rate)
-	us, whole := (ns+500)/1000, 1000*l.rate
+	us, whole := l.labelUs(ns), 1000*l.rate
 	rest += (ns + 500) % 1000 * l.rate
-	stepUs, stepRest := l.stepUs, l.stepRest-whole
+	times, stepUs, stepRest := l.times[:n], l.stepUs, l.stepRest
 	for i := range times {
 		times[i] = us
-		rest += stepRest
-		borrow := rest >> 63
-		us, rest = us+stepUs+1+borrow, rest+whole&borrow
+		if us, rest = us+stepUs, rest+stepRest; rest >= whole {
+			us, rest = us+1, rest-whole
+		}
 	}
+	return times
 }
 
 // reportSecond reports the second just completed, if it had a signal.

@@ -41,7 +41,11 @@ func callsOf(t *testing.T, cfg ecg.Config, x []int32, size func() int) (calls []
 	digest := int64(0)
 	note := func(what ...any) error { calls = append(calls, fmt.Sprint(digest, what)); return nil }
 	sink := ecg.Sink{
-		Sample: func(at int64, microvolts int32) { digest = 31*digest + at + int64(microvolts) },
+		Samples: func(at []int64, microvolts []int32) {
+			for i, uv := range microvolts {
+				digest = 31*digest + at[i] + int64(uv)
+			}
+		},
 		Beat:   func(p ecg.Peak, b ecg.Beat) error { return note(p, b) },
 		Second: func(at int64) error { return note(at) },
 	}
@@ -90,24 +94,25 @@ func TestTheDetectorTakesASecondInAFewRuns(t *testing.T) {
 	}
 }
 
+func TestTheDetectorTakesNothingFromAnEmptyBlock(t *testing.T) {
+	n, _ := newDetector(t, patch(130, ecg.DefaultTuning())).PutSome(make([]int32, 0, 4), nil)
+	must.Equal(t, n, 0)
+}
+
 func TestSamplesHaveTheirRoundedTimes(t *testing.T) {
 	for _, rate := range []int64{100_001, 128_000, 333_333, 360_000, 999_999, 1_024_000, 2_047_999} {
 		line, err := ecg.NewLine(ecg.Config{RateMilliHz: rate, NanovoltPerCount: 1000}, 5)
 		must.OK(t, err)
-		var got, single, want []int64
-		sink := ecg.Sink{
-			Samples: func(sinceUs []int64, _ []int32) { got = append(got, sinceUs...) },
-			Sample:  func(at int64, _ int32) { single = append(single, at-5) },
-		}
+		var got, want []int64
+		sink := ecg.Sink{Samples: func(at []int64, _ []int32) { got = append(got, at...) }}
 		const skipped, n = 1 << 30, 8000
 		must.OK(t, line.Gap(skipped, sink))
 		must.OK(t, line.PutAll(make([]int32, n), sink))
 		must.OK(t, line.End(sink))
 		factor := (rate + 2) / ecg.DetectorRate(rate)
 		for i := int64(0); i < n; i += factor {
-			want = append(want, (ecg.SampleTime(skipped+i, rate)+500)/1000)
+			want = append(want, 5+(ecg.SampleTime(skipped+i, rate)+500)/1000)
 		}
 		must.Equal(t, slices.Equal(got, want), true)
-		must.Equal(t, slices.Equal(single, want), true)
 	}
 }

@@ -158,7 +158,7 @@ func wearThroughCrash(t *testing.T, s trace, length time.Duration, c crash) *res
 	}
 	start(0)
 	sink := ecg.Sink{
-		Sample: func(at int64, v int32) { analyzer.Put(at, v); tape.Put(at, v) },
+		Samples: func(at []int64, v []int32) { analyzer.PutAll(at, v); tape.PutAll(at, v) },
 		Beat: func(_ ecg.Peak, beat ecg.Beat) error {
 			analyzer.Beat(beat)
 			tape.Beat(beat)

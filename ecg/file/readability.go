@@ -16,6 +16,7 @@ type readability struct {
 	analyzer        *rhythm.Analyzer // its times count from the recording's start
 	putEpoch        func(event.Epoch)
 	startUs         int64
+	sinceUs         []int64 // reused by addSamples
 	length          time.Duration
 	observed, noisy time.Duration // by the detector
 	analysed        time.Duration
@@ -29,10 +30,9 @@ func newReadability(analyzer *rhythm.Analyzer, startUs int64, length time.Durati
 // attach returns a sink that feeds m, and then the functions that next has.
 func (m *readability) attach(next ecg.Sink) ecg.Sink {
 	return ecg.Sink{
-		Sample: next.Sample,
-		Samples: func(sinceUs []int64, microvolts []int32) {
-			if m.analyzer.PutAll(sinceUs, microvolts); next.Samples != nil {
-				next.Samples(sinceUs, microvolts)
+		Samples: func(atUs []int64, microvolts []int32) {
+			if m.addSamples(atUs, microvolts); next.Samples != nil {
+				next.Samples(atUs, microvolts)
 			}
 		},
 		Gap: func(fromUs, toUs int64) error {
@@ -56,6 +56,17 @@ func (m *readability) attach(next ecg.Sink) ecg.Sink {
 			return next.Second(atUs)
 		},
 	}
+}
+
+func (m *readability) addSamples(atUs []int64, microvolts []int32) {
+	if m.startUs != 0 {
+		m.sinceUs = m.sinceUs[:0]
+		for _, at := range atUs {
+			m.sinceUs = append(m.sinceUs, at-m.startUs)
+		}
+		atUs = m.sinceUs
+	}
+	m.analyzer.PutAll(atUs, microvolts)
 }
 
 func (m *readability) addBeat(b ecg.Beat) {

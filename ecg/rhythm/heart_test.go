@@ -140,7 +140,7 @@ func (p patch) record(t testing.TB, h *heart) (r result) {
 }
 
 func sinkOf(a *rhythm.Analyzer) ecg.Sink {
-	return ecg.Sink{Sample: a.Put, Beat: func(_ ecg.Peak, b ecg.Beat) error { a.Beat(b); return nil }, Gap: func(_, _ int64) error { a.Break(); return nil }}
+	return ecg.Sink{Samples: a.PutAll, Beat: func(_ ecg.Peak, b ecg.Beat) error { a.Beat(b); return nil }, Gap: func(_, _ int64) error { a.Break(); return nil }}
 }
 
 // join checks the invariants of every epoch, and joins the pieces that lie in [from, to).

@@ -50,8 +50,8 @@ func TestTheLongestPauseOfARecordingHasAStrip(t *testing.T) {
 	tape, analyser := strip.NewTape(hz*1000), rhythm.NewAnalyzer(hz*1000, nil)
 	tape.Findings = analyser.Take
 	sink := ecg.Sink{
-		Sample: func(at int64, microvolts int32) { analyser.Put(at, microvolts); tape.Put(at, microvolts) },
-		Beat:   func(_ ecg.Peak, b ecg.Beat) error { analyser.Beat(b); tape.Beat(b); return nil },
+		Samples: func(at []int64, microvolts []int32) { analyser.PutAll(at, microvolts); tape.PutAll(at, microvolts) },
+		Beat:    func(_ ecg.Peak, b ecg.Beat) error { analyser.Beat(b); tape.Beat(b); return nil },
 	}
 	for range hz * seconds {
 		must.OK(t, line.Put(heart.Next(), sink))

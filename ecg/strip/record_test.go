@@ -22,9 +22,9 @@ func play(t testing.TB, rec *wfdb.Record) (all []strip.Trace) {
 	t.Helper()
 	tape := strip.NewTape(rec.Rate(0))
 	err := rec.Beats(0, start, ecg.DefaultTuning(), ecg.Sink{
-		Sample: tape.Put,
-		Beat:   func(_ ecg.Peak, b ecg.Beat) error { tape.Beat(b); return nil },
-		Gap:    func(int64, int64) error { tape.Break(); return nil },
+		Samples: tape.PutAll,
+		Beat:    func(_ ecg.Peak, b ecg.Beat) error { tape.Beat(b); return nil },
+		Gap:     func(int64, int64) error { tape.Break(); return nil },
 	})
 	must.OK(t, err)
 	return tape.Take(start + 1<<40)

@@ -71,6 +71,13 @@ func NewTape(rateMilliHz int64) *Tape {
 	return &Tape{rate: rate, decimation: every, broken: true, samples: make([]int16, 0, bufferSeconds*rate/1000+1)}
 }
 
+// PutAll takes the next samples.
+func (t *Tape) PutAll(at []int64, microvolts []int32) {
+	for i, uv := range microvolts {
+		t.Put(at[i], uv)
+	}
+}
+
 // Put takes the next sample.
 func (t *Tape) Put(at int64, microvolts int32) {
 	if t.since == 0 {

@@ -23,7 +23,7 @@ func heart(t testing.TB, rhythm synth.Rhythm, hz, seconds int64, tape *strip.Tap
 	must.OK(t, err)
 	line, err := ecg.NewLine(ecg.Config{RateMilliHz: hz * 1000, NanovoltPerCount: 1000, Tuning: ecg.DefaultTuning()}, start)
 	must.OK(t, err)
-	sink := ecg.Sink{Sample: tape.Put, Beat: func(_ ecg.Peak, b ecg.Beat) error { tape.Beat(b); return nil },
+	sink := ecg.Sink{Samples: tape.PutAll, Beat: func(_ ecg.Peak, b ecg.Beat) error { tape.Beat(b); return nil },
 		Gap: func(int64, int64) error { tape.Break(); return nil }}
 	for i := range seconds * hz {
 		uv := gen.Next()

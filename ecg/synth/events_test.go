@@ -35,7 +35,7 @@ func analyse(t *testing.T, kind synth.Rhythm, patient uint64, hour int, span tim
 	line, err := ecg.NewLine(ecg.Config{RateMilliHz: hz * 1000, NanovoltPerCount: 1000, Tuning: ecg.DefaultTuning()}, start.UnixMicro())
 	must.OK(t, err)
 	analyzer := rhythm.NewAnalyzer(hz*1000, nil)
-	sink := ecg.Sink{Sample: analyzer.Put, Beat: func(_ ecg.Peak, b ecg.Beat) error { analyzer.Beat(b); return nil }}
+	sink := ecg.Sink{Samples: analyzer.PutAll, Beat: func(_ ecg.Peak, b ecg.Beat) error { analyzer.Beat(b); return nil }}
 	const delay = 15 * time.Second // until the detector has reported every beat
 	for at := time.Second; at <= span+delay; at += time.Second {
 		for range hz {

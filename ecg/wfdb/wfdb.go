@@ -362,9 +362,10 @@ func (r *Record) Beats(signal int, startUs int64, t ecg.Tuning, sink ecg.Sink) e
 	return nil
 }
 
+// saturate limits x to 32 bits. It runs for every sample, and one predictable branch costs less than min and max.
 func saturate(x int64) int32 {
 	if x == int64(int32(x)) {
 		return int32(x)
 	}
-	return int32(x>>63) ^ math.MaxInt32
+	return int32(x>>63) ^ math.MaxInt32 // MinInt32 if x is negative
 }

@@ -90,7 +90,7 @@ func (r *resampler) filter(cells []int32, out *buffer) {
 	middle := r.cell - taps/2
 	for ; len(cells) > taps; cells = cells[1:] {
 		mean := cells[taps]
-		if flat = min(flat+1, flatCells); uint32(mean-level+flatWithin) > 2*flatWithin {
+		if flat = min(flat+1, flatCells); abs(mean-level) > flatWithin {
 			level, flat = mean, 0
 		}
 		if middle++; middle&1 == 0 && middle>>1 >= r.first {

@@ -130,7 +130,7 @@ func (s *Stream) putSome(at []int64, microvolts []int32) (n int) {
 func (s *Stream) unbroken(at []int64) int {
 	until, maxStep := min(s.notedUntil, maxTime), s.maxStep
 	for n := 1; n < len(at); n++ {
-		if at[n] >= until || uint64(at[n]-at[n-1]-1) >= uint64(maxStep) {
+		if at[n] >= until || at[n] <= at[n-1] || at[n]-at[n-1] > maxStep {
 			return n
 		}
 	}

@@ -41,9 +41,9 @@ func (r *recording) measure(record *wfdb.Record) error {
 		r.windows = append(r.windows, w)
 	})
 	err := record.Beats(0, r.start, ecg.DefaultTuning(), ecg.Sink{
-		Sample: stream.Put,
-		Beat:   func(_ ecg.Peak, b ecg.Beat) error { stream.Beat(b); return nil },
-		Gap:    func(_, _ int64) error { stream.Break(); return nil },
+		Samples: stream.PutAll,
+		Beat:    func(_ ecg.Peak, b ecg.Beat) error { stream.Beat(b); return nil },
+		Gap:     func(_, _ int64) error { stream.Break(); return nil },
 	})
 	stream.Flush(math.MaxInt64)
 	return err

@@ -39,10 +39,12 @@ func newAnalysis(rateMilliHz int64, saved *json.RawMessage) *analysis {
 	return a
 }
 
-func (a *analysis) putSample(at int64, microvolts int32) {
-	a.last = at
-	a.analyzer.Put(at, microvolts)
-	a.tape.Put(at, microvolts)
+// putSamples takes one or more samples. That the analyzer is ahead of the tape changes no trace,
+// because the tape asks only for epochs that the same sample has already completed in the analyzer.
+func (a *analysis) putSamples(at []int64, microvolts []int32) {
+	a.last = at[len(at)-1]
+	a.analyzer.PutAll(at, microvolts)
+	a.tape.PutAll(at, microvolts)
 }
 
 func (a *analysis) putBeat(b ecg.Beat) {

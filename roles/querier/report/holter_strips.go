@@ -319,10 +319,8 @@ func detectBeats(s stat.ECG) (out []chart.Beat) {
 		out = append(out, chart.Beat{At: float64(b.At) / 1e6, RR: int(b.RR)})
 		return nil
 	}}
-	for _, uv := range s.Microvolts {
-		if err := line.Put(uv, sink); err != nil {
-			return nil
-		}
+	if err := line.PutAll(s.Microvolts, sink); err != nil {
+		return nil
 	}
 	if err := line.End(sink); err != nil || unsure {
 		return nil
