@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/ecg"
 	"statnet/ecg/table"
 	"statnet/test/ecgtest"
 	"statnet/test/must"
@@ -100,6 +101,17 @@ func TestALeadThatLacksMuchHasACaution(t *testing.T) {
 			must.Lacks(t, allNotes(other), "another lead")
 		})
 	}
+}
+
+func TestALeadIsJudgedAlikeWheneverTheRecordingStarts(t *testing.T) {
+	whole := synthesiseECG(t, 250, 120)
+	r, err := openContent(t, encodeEDF("", 120, edfSignal{"II", "uV", 250, comesOff(whole, 70, 0)}, edfSignal{"V1", "uV", 250, whole}), Options{})
+	must.OK(t, err)
+	want, err := r.DetectBeats(0, ecg.DefaultTuning(), ecg.Sink{})
+	must.OK(t, err)
+	got, err := r.DetectBeats(1_800_000_250_000_001, ecg.DefaultTuning(), ecg.Sink{})
+	must.OK(t, err)
+	must.Equal(t, got.Lacking, want.Lacking)
 }
 
 // Fibrillation has as few accepted intervals as the motion of an electrode, but it is no fault of the lead.
