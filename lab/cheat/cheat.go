@@ -4,8 +4,7 @@
 //	"gw-1=value" ──Parse──▶ Cheat{Node, Kind} ──▶ demo --cheat (what to expect)
 //	                                         └──▶ statnet cheat (which double to run)
 //
-// It holds only descriptions, and package double implements them. docs/cheats.md has the same table
-// with the test of each attack.
+// It holds only descriptions, and package double implements them. docs/cheats.md has the same table.
 package cheat
 
 import (
