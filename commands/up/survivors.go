@@ -170,7 +170,7 @@ func checkNoVerifier(elsewhere []config.Member) error {
 	for _, m := range elsewhere {
 		if m.Role == config.RoleVerifier {
 			return &cli.Error{Code: cli.Refused, What: "restore the ward: " + m.Path() + " runs on a machine of its own",
-				Cause: "restored verifiers would not know what they have signed with it, and could contradict it", Next: "see \"Add and remove nodes\" in docs/cluster.md"}
+				Cause: "restored verifiers would not know what they have signed with it, and could contradict it", Next: `see "Add and remove nodes" in docs/cluster.md`}
 		}
 	}
 	return nil

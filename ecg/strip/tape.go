@@ -19,7 +19,8 @@ const (
 	dropSeconds   = 15
 
 	// settleDelay is the time after an epoch's end by which all its beats have
-	// been reported.
+	// been reported. It must be at least measure.After, or the findings that a
+	// tape gets would depend on how the samples are divided into blocks.
 	settleDelay = 15 * second
 )
 
