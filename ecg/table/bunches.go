@@ -3,7 +3,6 @@ package table
 import (
 	"math"
 	"slices"
-	"sync"
 )
 
 // bunchQueue finds the gaps in an ECG whose times may be those of arrival. The lag of a sample is
@@ -27,7 +26,7 @@ type bunchQueue struct {
 	level   float64   // the floor of the lags before them; NaN at the start
 	longest float64   // the longest delay in the last pass
 	row     float64   // of the last bunch that was passed
-	scratch []float64 // see [bunchQueue.figures]
+	scratch []float64 // for sorting
 }
 
 // bunch is a run of rows that were stamped together, such as a packet or the backlog of a stall.
@@ -57,7 +56,7 @@ func (q *bunchQueue) push(values []float64, at float64, m mark) {
 		q.out.putRow(values, 0, m)
 		return
 	}
-	if n := len(q.bunches); n > 0 && at < q.bunches[n-1].at && q.isSetBack(at) {
+	if q.isSetBack(at) {
 		q.out.t.noteSetBack(int(m.line))
 		q.flush()
 	}
@@ -130,7 +129,7 @@ func (q *bunchQueue) pass(n int) {
 	d := q.measureDelays()
 	q.reportDelays(d)
 	d.longest, q.longest = max(d.longest, q.longest), d.longest // the level stems from the last pass
-	i, sortDelays := 0, sync.OnceFunc(func() { slices.Sort(d.all) })
+	i := 0
 	for i < n {
 		b := &q.bunches[i]
 		q.level += float64(drift * q.period * (b.row - q.row))
@@ -139,7 +138,6 @@ func (q *bunchQueue) pass(n int) {
 			q.rankDelays(&d)
 		}
 		if q.row = b.row; mayRise && b.floor-q.level > d.noise(b, len(q.bunches)-i) {
-			sortDelays()
 			i = q.passRise(i, d)
 			continue
 		}

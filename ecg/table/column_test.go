@@ -2,7 +2,6 @@ package table
 
 import (
 	"math"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -31,19 +30,6 @@ func TestRoundIsThatOfTheLibrary(t *testing.T) {
 		for _, x := range []float64{x, -x, math.Nextafter(x, 0), math.Nextafter(-x, 0), math.Nextafter(x, math.Inf(1))} {
 			must.Equal(t, math.Float64bits(round(x)), math.Float64bits(math.Round(x)))
 		}
-	}
-}
-
-func TestTheSelectedMedianIsThatOfTheSortedValues(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
-	for n := 1; n < 400; n++ {
-		x := make([]float64, n)
-		for i := range x {
-			x[i] = float64(random.IntN(1 + n%7*n))
-		}
-		want := sorted(x)
-		must.Equal(t, selectMedian(x), quantile(want, 0.5))
-		must.Equal(t, sorted(x), want)
 	}
 }
 

@@ -64,13 +64,10 @@ func (t *Table) data(yield func([][]byte) bool) {
 			if (hasLabels || len(r.cells) > t.width) && !t.admits(r.cells) {
 				continue
 			}
-			if r.blanks > 0 && t.rows > 0 && !restart {
+			if t.rows > 0 && !restart {
 				t.reportBlanks(r)
 			}
-			var before, after bool
-			if len(t.gapFlags) > 0 {
-				before, after = t.readGapFlags(r.cells)
-			}
+			before, after := t.readGapFlags(r.cells)
 			t.rows, t.flagged, t.cut = t.rows+1, flagged || before, flagged || before || restart
 			restart, flagged = false, after
 		}
@@ -108,10 +105,10 @@ func (t *Table) inSection(yield func(*row) bool) {
 			line = nil
 		}
 		switch cells = split(cells[:0], line, t.separator); {
-		case (b.blank || !beginsBare(line)) && b.startsSection(line) && t.line > t.first:
+		case b.startsSection(line) && t.line > t.first:
 			t.end = t.line
 			return
-		case (beginsBare(line) || !isNote(line)) && !blank(cells):
+		case !isNote(line) && !blank(cells):
 			r.text, r.cells, r.blanks, blanks = line, cells, blanks, 0
 		case !r.restart && !isGap(line) && (isNote(line) || t.Intervals() || t.separator != 0 || t.spaced):
 			if !isNote(line) {

@@ -15,7 +15,7 @@ type delays struct {
 	stall      float64   // the longest that a backlog shows; 0 without one
 	size       float64   // samples of a usual bunch
 	stamps     float64   // its rows with a time
-	all        []float64 // the delays, or nil before [bunchQueue.rankDelays]; sorted at the first rise
+	all        []float64 // the delays, sorted, or nil before [bunchQueue.rankDelays]
 	mostStamps int       // of a bunch, if one has several
 	recovery   int       // the most bunches in a row with more than the usual delay
 	stepsBack  bool      // a time precedes the one above it
@@ -39,8 +39,8 @@ func (q *bunchQueue) measureDelays() delays {
 		b.floor, next, d.stepsBack = floor, b.stamp, d.stepsBack || next.at < b.at
 	}
 	if d.size, d.stamps = 1, 1; !areSingle {
-		d.size = selectMedian(q.figures(func(b *bunch) float64 { return float64(b.size) }))
-		d.stamps = selectMedian(q.figures(func(b *bunch) float64 { return float64(b.stamps) }))
+		d.size = quantile(q.sorted(func(b *bunch) float64 { return float64(b.size) }), 0.5)
+		d.stamps = quantile(q.sorted(func(b *bunch) float64 { return float64(b.stamps) }), 0.5)
 	}
 	if float64(largest) > 1.5*d.size {
 		d.stall = float64(largest) * q.period
@@ -53,8 +53,8 @@ func (q *bunchQueue) measureDelays() delays {
 
 // rankDelays completes d with the figures that depend on the median delay.
 func (q *bunchQueue) rankDelays(d *delays) {
-	d.all = q.figures(func(b *bunch) float64 { return b.lag - b.floor })
-	d.usual = selectMedian(d.all) + float64(q.period/2)
+	d.all = q.sorted(func(b *bunch) float64 { return b.lag - b.floor })
+	d.usual = quantile(d.all, 0.5) + float64(q.period/2)
 	if d.size > 1 { // a bunch has a sample more or less by chance
 		d.usual += q.period
 	}
@@ -66,44 +66,14 @@ func (q *bunchQueue) rankDelays(d *delays) {
 	}
 }
 
-// figures returns a figure of each bunch. The result is valid until the next call.
-func (q *bunchQueue) figures(of func(*bunch) float64) []float64 {
-	all := slices.Grow(q.scratch[:0], len(q.bunches))[:len(q.bunches)]
-	for i := range all {
-		all[i] = of(&q.bunches[i])
+// sorted returns a figure of each bunch, in ascending order. The result is valid until the next call.
+func (q *bunchQueue) sorted(of func(*bunch) float64) []float64 {
+	q.scratch = q.scratch[:0]
+	for i := range q.bunches {
+		q.scratch = append(q.scratch, of(&q.bunches[i]))
 	}
-	q.scratch = all
-	return all
-}
-
-// selectMedian reorders x and returns its upper median, by Hoare's FIND (Communications of the ACM 4,
-// 1961, algorithm 65). Sorting the delays would take longer than parsing their rows.
-func selectMedian(x []float64) float64 {
-	k := len(x) / 2
-	for rounds := 0; len(x) > 8 && rounds < 32; rounds++ { // no order of the values takes quadratic time
-		i, j, pivot := 0, len(x)-1, x[k]
-		for i <= j {
-			for x[i] < pivot {
-				i++
-			}
-			for x[j] > pivot {
-				j--
-			}
-			if i <= j {
-				x[i], x[j], i, j = x[j], x[i], i+1, j-1
-			}
-		}
-		switch {
-		case k <= j:
-			x = x[:j+1]
-		case k >= i:
-			x, k = x[i:], k-i
-		default:
-			return pivot
-		}
-	}
-	slices.Sort(x)
-	return x[k]
+	slices.Sort(q.scratch)
+	return q.scratch
 }
 
 // plausible is the longest delay that needs no other explanation.

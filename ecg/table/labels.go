@@ -145,7 +145,7 @@ func (t *Table) hasLabels() bool {
 }
 
 // admits reports whether a row belongs to the chosen series, and tallies its
-// other cells.
+// other cells. [Table.hasLabels] must cover each of its cases.
 func (t *Table) admits(cells [][]byte) bool {
 	if t.tally.seen == nil {
 		t.tally.seen = make([]labelCount, len(t.tags))

@@ -3,6 +3,7 @@ package table
 import (
 	"bytes"
 	"iter"
+	"slices"
 	"unicode"
 )
 
@@ -23,15 +24,8 @@ func (p *preamble) add(line []byte) {
 // holds reports whether a line was remembered. It ignores a byte order mark,
 // which concatenated files keep.
 func (p preamble) holds(line []byte) bool {
-	if len(line) >= 3 && string(line[:3]) == "\ufeff" {
-		line = line[3:]
-	}
-	for _, above := range p {
-		if len(above) == len(line) && above[0] == line[0] && bytes.Equal(above, line) {
-			return true
-		}
-	}
-	return false
+	line = bytes.TrimPrefix(line, []byte("\ufeff"))
+	return slices.ContainsFunc(p, func(above []byte) bool { return bytes.Equal(above, line) })
 }
 
 // repeats finds repeated headings before the layout is known, so that they begin no section.

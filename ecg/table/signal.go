@@ -52,10 +52,7 @@ func (s *signal) putSample(x sample, missing float64) {
 	}
 	read := s.t.line
 	s.t.line = int(x.line)
-	if s.flagged > 0 {
-		s.endFlags()
-	}
-	if missing > 0 {
+	if s.endFlags(); missing > 0 {
 		s.skip(missing)
 	} else if x.cut {
 		s.skipUnknown()

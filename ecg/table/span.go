@@ -115,7 +115,7 @@ func (c *spanCheck) followEnd(p *point, step float64) {
 	case isLate && (isNewStall || isCatchingUp):
 		c.stall, c.isStalled = *p, true
 	case !isLate, isLasting:
-		c.end, c.isStalled = point{p.sampled, p.lag, p.clock, p.delay, p.line}, false // a wider copy would wait for the stores
+		c.end, c.isStalled = *p, false
 	}
 }
 
