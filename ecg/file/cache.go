@@ -8,7 +8,8 @@ import (
 	"statnet/ecg/wfdb"
 )
 
-// MaxCache bounds the bytes that a [Recording] keeps of a table on disk. That holds a day at 500 Hz.
+// MaxCache bounds the bytes that a [Recording] keeps of a table on disk. That holds a day of a quiet signal
+// at 500 Hz. A step of 64 µV or more takes two bytes.
 const MaxCache = 56 << 20
 
 // CacheSize estimates from above the bytes that [Open] keeps of the file at path. A sample takes

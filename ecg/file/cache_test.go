@@ -4,9 +4,12 @@ import (
 	"fmt"
 	"math"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"statnet/ecg/table"
+	"statnet/ecg/wfdb"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -66,9 +69,31 @@ func TestExaminingOneLeadFindsAWrongChecksum(t *testing.T) {
 }
 
 func TestOnlyATableNeedsACache(t *testing.T) {
-	dir, table := t.TempDir(), timedRows(t, 2)
+	dir, rows := t.TempDir(), timedRows(t, 2)
 	testkit.Write(t, filepath.Join(dir, "a.hea"), "a 1 250\na.dat 16\n")
 	must.Equal(t, CacheSize(testkit.Write(t, filepath.Join(dir, "a.dat"), "00")), 0)
 	must.Equal(t, CacheSize(testkit.Write(t, filepath.Join(dir, "b.edf"), encodeGaps(t)["EDF+D"])), 0)
-	must.Equal(t, CacheSize(testkit.Write(t, filepath.Join(dir, "c.csv"), table)), int64(len(table)))
+	must.Equal(t, CacheSize(testkit.Write(t, filepath.Join(dir, "c.csv"), rows)), int64(len(rows)))
+}
+
+func TestALeadThatIsPassedOverKeepsNoCache(t *testing.T) {
+	text := []byte("# sampling rate: 250 Hz\necg1_uV,ecg2_uV\n")
+	for i, count := range synthesiseECG(t, 250, 120) {
+		text = fmt.Appendf(text, "%d,%d\n", i*i%41-20, count)
+	}
+	r := &Recording{path: testkit.Write(t, filepath.Join(t.TempDir(), "two.csv"), string(text)), o: Options{files: wfdb.Disk}}
+	survey, err := table.Explore(strings.NewReader(string(text)), table.Options{})
+	must.OK(t, err)
+	var caches []*sampleCache
+	_, err = chooseReading(survey, r.o, func(c table.Candidate, d depth) (verdict, error) {
+		if d != whole {
+			return r.checkReading(c, d)
+		}
+		must.Equal(t, slices.ContainsFunc(caches, (*sampleCache).isWhole), false)
+		v, err := r.checkReading(c, d)
+		caches = append(caches, v.cache)
+		return v, err
+	})
+	must.OK(t, err)
+	must.Equal(t, len(caches), 2)
 }

@@ -97,6 +97,9 @@ func ties(best, rival table.Candidate) bool {
 // replace reads best in place of the first choice, once it has been checked on the whole file. An ECG is
 // checked again in any case, because the check of a rival caches no samples.
 func replace(s *table.Survey, o Options, first, best checked, rivals []table.Candidate, check checker) (_ checked, err error) {
+	if first.cache != nil {
+		*first.cache = sampleCache{} // callers still refer to it, and two caches would exceed MaxCache
+	}
 	if best.partial || best.Options.Content == table.ECG {
 		if best.verdict, err = check(best.Candidate, whole); err != nil {
 			return best, err
