@@ -17,6 +17,6 @@ func TestAnImportOfASymmetricEDFFileIsKeptOnEveryPlatform(t *testing.T) {
 	must.Contains(t, string(fresh[len(fresh)-1].State), amd64)
 	for _, digest := range []string{amd64, arm64} {
 		state := `{"kind":"wfdb","digest":"` + digest + `","done":true,"until":1794268812000000}`
-		must.Equal(t, len(batchesOf(t, replay(src), []byte(state))), 0)
+		must.Equal(t, len(withoutNotedBytes(batchesOf(t, replay(src), []byte(state)))), 0)
 	}
 }

@@ -21,7 +21,7 @@ const clippedBy080 = `{"kind":"wfdb","digest":"1de994ecb50d25b5735febd7d03feedff
 
 func TestAClippedFileOfAnEarlierReleaseStaysImported(t *testing.T) {
 	src := holterSource("clipped_below.edf.gz")
-	must.Equal(t, len(batchesOf(t, replay(src), []byte(clippedBy080))), 0)
+	must.Equal(t, len(withoutNotedBytes(batchesOf(t, replay(src), []byte(clippedBy080)))), 0)
 
 	fresh := batchesOf(t, replay(src), nil)
 	must.Equal(t, len(fresh[0].Beats), 70)

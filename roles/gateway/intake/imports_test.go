@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"reflect"
 	"runtime/debug"
 	"slices"
 	"testing"
@@ -126,5 +127,58 @@ func TestOnlyANewImportWaitsForItsTurn(t *testing.T) {
 			must.OK(t, s.Run(ctx, batches[len(batches)-1].State, nil))
 			must.Is(t, s.Run(ctx, nil, func(store.PatientBatch) error { return nil }), context.DeadlineExceeded)
 		})
+	}
+}
+
+func TestAFileThatChangesWhileItWaitsIsStoredWithItsOwnDigest(t *testing.T) {
+	src := minuteFiles(t)[1]
+	synctest.Test(t, func(t *testing.T) {
+		s := replay(src)
+		s.turns = newTurns()
+		s.turns.bytes.TryAcquire(file.MaxCache)
+		var state []byte
+		done := make(chan error)
+		go func() {
+			done <- s.Run(t.Context(), nil, func(b store.PatientBatch) error { state = b.State; return nil })
+		}()
+		synctest.Wait()
+		testkit.Write(t, src.File, "RR (ms)\n"+rowsOf(0, 200, func(i int) string { return []string{"580", "600", "620"}[i%3] }))
+		s.turns.bytes.Release(file.MaxCache)
+		must.OK(t, <-done)
+		stored, err := readState(src.Kind, state)
+		must.OK(t, err)
+		must.Equal(t, s.isImported(stored), true)
+	})
+}
+
+// withoutNotedBytes leaves out the batches that have nothing but a state.
+func withoutNotedBytes(all []store.PatientBatch) []store.PatientBatch {
+	return slices.DeleteFunc(all, func(b store.PatientBatch) bool { return reflect.DeepEqual(b, store.PatientBatch{State: b.State}) })
+}
+
+func TestOnlyAnOlderImportOfTheSameSamplesGetsTheDigestOfItsBytes(t *testing.T) {
+	src, list := minuteFiles(t)[0], minuteFiles(t)[1]
+	older := func(s *sourceState) { s.Bytes = "" }
+	onWard := func(src config.Source, state []byte) []store.PatientBatch { return batchesOf(t, replay(src), state) }
+	inStudy := func(src config.Source, state []byte) []store.PatientBatch {
+		_, batches := new(openStudy).run(t, src, state)
+		return batches
+	}
+	for _, run := range []func(config.Source, []byte) []store.PatientBatch{onWard, inStudy} {
+		want := editedState(t, src, func(*sourceState) {})
+		must.Equal(t, run(src, editedState(t, src, older)), []store.PatientBatch{{State: want}})
+		must.Equal(t, len(run(src, want)), 0)
+		must.Equal(t, len(run(src, editedState(t, src, func(s *sourceState) { s.Digest, s.Bytes = "another reading", "" }))), 0)
+		must.Equal(t, len(run(list, editedState(t, list, older))), 0)
+	}
+	undated, undatedList := src, list
+	undated.Start, undatedList.Start = time.Time{}, time.Time{}
+	must.Equal(t, len(inStudy(undated, inStudy(undated, editedState(t, src, older))[0].State)), 0)
+	must.Equal(t, len(inStudy(undatedList, editedState(t, list, older))), 0)
+
+	digest, err := fileDigest(src.File, src.Start)
+	must.OK(t, err)
+	for digest, stored := range map[string]sourceState{"of bytes that have changed since": {Done: true}, digest: {Done: true, From: 1}} {
+		must.OK(t, replay(src).noteBytes(&stored, digest, func(store.PatientBatch) error { return os.ErrInvalid }))
 	}
 }

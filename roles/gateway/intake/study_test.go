@@ -95,7 +95,7 @@ func TestAStudyKeepsTheImportsOfEarlierReleases(t *testing.T) {
 			for _, same := range []config.Source{src, undated} {
 				warning, resumed := s.run(t, same, state)
 				must.Equal(t, warning, "")
-				must.Equal(t, len(resumed)+len(s.recording), 0)
+				must.Equal(t, len(withoutNotedBytes(resumed))+len(s.recording), 0)
 			}
 			warning, _ := s.run(t, later, state)
 			must.Contains(t, warning, "has replaced")
