@@ -56,7 +56,7 @@ func (q *bunchQueue) push(values []float64, at float64, m mark) {
 		q.out.putRow(values, 0, m)
 		return
 	}
-	if q.isSetBack(at) {
+	if n := len(q.bunches); n > 0 && at < q.bunches[n-1].at && q.isSetBack(at) {
 		q.out.t.noteSetBack(int(m.line))
 		q.flush()
 	}

@@ -64,10 +64,13 @@ func (t *Table) data(yield func([][]byte) bool) {
 			if (hasLabels || len(r.cells) > t.width) && !t.admits(r.cells) {
 				continue
 			}
-			if t.rows > 0 && !restart {
+			if r.blanks > 0 && t.rows > 0 && !restart {
 				t.reportBlanks(r)
 			}
-			before, after := t.readGapFlags(r.cells)
+			var before, after bool
+			if len(t.gapFlags) > 0 {
+				before, after = t.readGapFlags(r.cells)
+			}
 			t.rows, t.flagged, t.cut = t.rows+1, flagged || before, flagged || before || restart
 			restart, flagged = false, after
 		}
@@ -105,10 +108,10 @@ func (t *Table) inSection(yield func(*row) bool) {
 			line = nil
 		}
 		switch cells = split(cells[:0], line, t.separator); {
-		case b.startsSection(line) && t.line > t.first:
+		case (b.blank || !beginsBare(line)) && b.startsSection(line) && t.line > t.first:
 			t.end = t.line
 			return
-		case !isNote(line) && !blank(cells):
+		case (beginsBare(line) || !isNote(line)) && !blank(cells):
 			r.text, r.cells, r.blanks, blanks = line, cells, blanks, 0
 		case !r.restart && !isGap(line) && (isNote(line) || t.Intervals() || t.separator != 0 || t.spaced):
 			if !isNote(line) {

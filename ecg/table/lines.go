@@ -136,7 +136,7 @@ func beginsWhole(text []byte) bool {
 
 // trimLine removes blanks and line ends around a line. [bytes.Trim] takes longer than parsing the line.
 func trimLine(line []byte) []byte {
-	isPadding := func(c byte) bool { return c == '\n' || c == '\r' || c == ' ' }
+	isPadding := func(c byte) bool { return c <= ' ' && (c == '\n' || c == '\r' || c == ' ') }
 	for len(line) > 0 && isPadding(line[len(line)-1]) {
 		line = line[:len(line)-1]
 	}

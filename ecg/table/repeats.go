@@ -3,7 +3,6 @@ package table
 import (
 	"bytes"
 	"iter"
-	"slices"
 	"unicode"
 )
 
@@ -24,8 +23,15 @@ func (p *preamble) add(line []byte) {
 // holds reports whether a line was remembered. It ignores a byte order mark,
 // which concatenated files keep.
 func (p preamble) holds(line []byte) bool {
-	line = bytes.TrimPrefix(line, []byte("\ufeff"))
-	return slices.ContainsFunc(p, func(above []byte) bool { return bytes.Equal(above, line) })
+	if len(line) >= 3 && string(line[:3]) == "\ufeff" {
+		line = line[3:]
+	}
+	for _, above := range p {
+		if len(above) == len(line) && above[0] == line[0] && bytes.Equal(above, line) {
+			return true
+		}
+	}
+	return false
 }
 
 // repeats finds repeated headings before the layout is known, so that they begin no section.

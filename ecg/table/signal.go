@@ -52,7 +52,10 @@ func (s *signal) putSample(x sample, missing float64) {
 	}
 	read := s.t.line
 	s.t.line = int(x.line)
-	if s.endFlags(); missing > 0 {
+	if s.flagged > 0 {
+		s.endFlags()
+	}
+	if missing > 0 {
 		s.skip(missing)
 	} else if x.cut {
 		s.skipUnknown()

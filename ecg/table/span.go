@@ -114,8 +114,8 @@ func (c *spanCheck) followEnd(p *point, step float64) {
 	switch {
 	case isLate && (isNewStall || isCatchingUp):
 		c.stall, c.isStalled = *p, true
-	case !isLate, isLasting:
-		c.end, c.isStalled = *p, false
+	case !isLate, isLasting: // a copy of the whole point would wait for the stores
+		c.end, c.isStalled = point{sampled: p.sampled, lag: p.lag, clock: p.clock, delay: p.delay, line: p.line}, false
 	}
 }
 
