@@ -50,16 +50,17 @@ func BenchmarkGateways(b *testing.B) {
 	}
 }
 
-// writeGateways writes a study in which each patient has the same list of eight minutes, and returns its YAML file.
+// writeGateways writes a study in which each patient has a list of eight minutes, and returns its YAML file.
 func writeGateways(b *testing.B, count int) string {
 	dir := b.TempDir()
-	testkit.Write(b, filepath.Join(dir, "list.csv"), "rr_ms\n"+strings.Repeat("780\n810\n840\n770\n", 150))
 	var gateways, patients []string
 	for g := range count {
 		var patches []string
 		for range patientsPerGateway {
 			id := harness.PatientID(len(patients))
-			patients, patches = append(patients, id), append(patches, fmt.Sprintf("{id: %s, patient: %[1]s, source: {kind: rr, file: list.csv}}", id))
+			intervals := fmt.Sprintf("%d\n810\n840\n770\n", 780+len(patients)) // a cluster refuses one recording for two patients
+			testkit.Write(b, filepath.Join(dir, id+".csv"), "rr_ms\n"+strings.Repeat(intervals, 150))
+			patients, patches = append(patients, id), append(patches, fmt.Sprintf("{id: %s, patient: %[1]s, source: {kind: rr, file: %[1]s.csv}}", id))
 		}
 		gateways = append(gateways, fmt.Sprintf("{id: gw-%d, patches: [%s]}", g+1, strings.Join(patches, ", ")))
 	}
