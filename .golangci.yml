@@ -97,7 +97,7 @@ linters:
       - path: crypto/pki/verify\.go
         text: G402 # VerifyConnection checks node paths, which are not host names
         linters: [gosec]
-      - path: ecg/synth/|ecg/rhythm/refit/|test/harness/input\.go|test/rrlists/|crypto/zk/sample\.go|wire/link\.go
+      - path: ecg/synth/|test/rhythm/refit/|test/harness/input\.go|test/rrlists/|crypto/zk/sample\.go|wire/link\.go
         text: G404 # seeded simulations, and jitter
         linters: [gosec]
       - path: commands/dashboard/

@@ -58,7 +58,7 @@ func rulesWithDefaults(in []Rule) []Rule {
 	return out
 }
 
-// ECG in a rule's statistics adds ECG strips to patient trends (course). No default grants it.
+// ECG in a rule's statistics adds ECG strips to patient trends. No default grants it.
 const ECG = "ecg"
 
 // PerPatient is the statistic that counts each patient of a cohort once. No default grants it, because

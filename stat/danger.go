@@ -27,7 +27,7 @@ const (
 )
 
 // IsDangerous reports whether an event of a trend that ends at a time is dangerous by itself.
-func (c PatientCourse) IsDangerous(e Event, windowEnd time.Time) bool {
+func (c PatientTrend) IsDangerous(e Event, windowEnd time.Time) bool {
 	if e.Pattern != "" && e.Pattern != SlowRate {
 		return false
 	}
@@ -56,13 +56,13 @@ func endsWithSignal(e Event, windowEnd time.Time) bool {
 }
 
 // IsUnder reports whether the mean of a bradycardia, or one of its epochs, is under a rate.
-func (c PatientCourse) IsUnder(e Event, limit int) bool {
+func (c PatientTrend) IsUnder(e Event, limit int) bool {
 	return slices.ContainsFunc(c.ratesOf(e), func(rate int) bool { return rate > 0 && rate < limit })
 }
 
 // ratesOf returns the mean rate of an episode and the reliable rates of the epochs within it, 1/min. The mean of
 // hours can hide the worst five minutes.
-func (c PatientCourse) ratesOf(e Event) []int {
+func (c PatientTrend) ratesOf(e Event) []int {
 	rates := []int{e.HeartRate}
 	for _, f := range c.FiveMinutes {
 		if rate, ok := f.RateWithin(e); ok {
@@ -74,7 +74,7 @@ func (c PatientCourse) ratesOf(e Event) []int {
 
 // WorstRate returns the lowest rate of a bradycardia or the highest of a tachycardia, of its mean and
 // its reliable epochs, 1/min. For any other event it returns the mean.
-func (c PatientCourse) WorstRate(e Event) int {
+func (c PatientTrend) WorstRate(e Event) int {
 	rates := slices.DeleteFunc(c.ratesOf(e), func(rate int) bool { return rate == 0 })
 	switch {
 	case len(rates) == 0:
@@ -87,7 +87,7 @@ func (c PatientCourse) WorstRate(e Event) int {
 }
 
 // WithWorstRate returns the first of one or more events of one kind that has their worst rate.
-func (c PatientCourse) WithWorstRate(events []Event) Event {
+func (c PatientTrend) WithWorstRate(events []Event) Event {
 	byRate := func(a, b Event) int { return cmp.Compare(c.WorstRate(a), c.WorstRate(b)) }
 	if events[0].Kind == event.Bradycardia {
 		return slices.MinFunc(events, byRate)
@@ -96,14 +96,14 @@ func (c PatientCourse) WithWorstRate(events []Event) Event {
 }
 
 // Notifies reports whether an event is dangerous, by itself or with the loss of signal after it.
-func (c PatientCourse) Notifies(e Event, windowEnd time.Time) bool {
+func (c PatientTrend) Notifies(e Event, windowEnd time.Time) bool {
 	_, precedesLoss := c.DangerousLossAfter(e, windowEnd)
 	return precedesLoss || c.IsDangerous(e, windowEnd)
 }
 
 // DangerousLossAfter returns the lasting loss of signal that follows an urgent event, if there is one.
 // Without a heartbeat a strap sends noise, so artefact counts as a loss.
-func (c PatientCourse) DangerousLossAfter(e Event, windowEnd time.Time) (loss Event, ok bool) {
+func (c PatientTrend) DangerousLossAfter(e Event, windowEnd time.Time) (loss Event, ok bool) {
 	isShortVT := e.Kind == event.VentricularTachycardia && e.Duration() < vtBeforeLossFrom
 	if !e.Urgent() || e.Pattern != "" || isShortVT {
 		return Event{}, false
@@ -117,7 +117,7 @@ func (c PatientCourse) DangerousLossAfter(e Event, windowEnd time.Time) (loss Ev
 }
 
 // unreadRuns joins the losses of signal and the artefact that begin from some time on, across gaps of up to MaxLossGap.
-func (c PatientCourse) unreadRuns(from, windowEnd time.Time) (runs []Event) {
+func (c PatientTrend) unreadRuns(from, windowEnd time.Time) (runs []Event) {
 	var unread []Event
 	for _, e := range c.Events {
 		if e.Kind.Unread() && !e.From.Before(from) {

@@ -54,8 +54,8 @@ func ByUrgency(a, b Event) int {
 	return cmp.Or(cmp.Compare(a.Rank(), b.Rank()), cmp.Compare(b.slowness(), a.slowness()), cmp.Compare(b.Duration(), a.Duration()), a.From.Compare(b.From))
 }
 
-// slowestRate returns [Event.Slowest] for one of the course's events.
-func (c PatientCourse) slowestRate(e Event) int {
+// slowestRate returns [Event.Slowest] for one of the trend's events.
+func (c PatientTrend) slowestRate(e Event) int {
 	if e.Kind != event.Bradycardia {
 		return 0
 	}

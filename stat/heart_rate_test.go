@@ -35,7 +35,7 @@ func TestHeartRateCountsTheBeatsAfterProvenGaps(t *testing.T) {
 		"rejected beats may be blocked":   {stat.Totals{N: 200, S1: 200_000, M: 149, REJ: 20, OBS: 240}, 55},
 		"the counted beats are the least": {stat.Totals{N: 200, S1: 200_000, M: 149, REJ: 20, OBS: 220}, 60},
 	} {
-		c := stat.CourseOf("", "", []stat.Epoch{{Totals: tt.sums}})
+		c := stat.TrendOf("", "", []stat.Epoch{{Totals: tt.sums}})
 		if got := rounded(t, c.FiveMinutes[0].HeartRate); got != tt.want {
 			t.Errorf("%s: got %v/min, want %v", name, got, tt.want)
 		}
@@ -59,7 +59,7 @@ func TestCohortRateUsesOnlyTheOpenedSums(t *testing.T) {
 
 func TestAnIrregularEpochDoesNotConcealTheGapsOfAnother(t *testing.T) {
 	bigeminy := stat.Totals{REJ: 300, OBS: 300}
-	c := stat.CourseOf("", "", []stat.Epoch{{Totals: withGaps}, {Number: 1, Totals: bigeminy}})
+	c := stat.TrendOf("", "", []stat.Epoch{{Totals: withGaps}, {Number: 1, Totals: bigeminy}})
 	must.Equal(t, rounded(t, c.HeartRate), 58.9) // 260 and 300 beats in 570 s
 }
 
@@ -67,7 +67,7 @@ func TestMeanRateWeighsEpochsByObservedTime(t *testing.T) {
 	slow, fast := stat.Totals{N: 40, S1: 80_000, M: 10, OBS: 200}, stat.Totals{N: 180, S1: 154_286, M: 150, OBS: 200}
 	asystole := &event.Summary{}
 	asystole.Totals[event.Asystole].Count = 1
-	c := stat.CourseOf("", "", []stat.Epoch{{Totals: slow}, {Number: 1, Totals: fast}, {Number: 2, Totals: slow, ECG: asystole}})
+	c := stat.TrendOf("", "", []stat.Epoch{{Totals: slow}, {Number: 1, Totals: fast}, {Number: 2, Totals: slow, ECG: asystole}})
 	must.Equal(t, rounded(t, c.MeanRate()), 50.0) // of 30 and 70/min
 }
 
@@ -84,7 +84,7 @@ func TestTimeBesideGapsIsNoFlatSignal(t *testing.T) {
 	} {
 		e := stat.Epoch{N: 40, S1: 80_000, M: 11, OBS: tt.observed, ECG: &event.Summary{}}
 		e.ECG.Totals[event.SignalLost] = tt.lost
-		if got := stat.CourseOf("", "", []stat.Epoch{e}).FiveMinutes[0].RateUnreliable; got != tt.want {
+		if got := stat.TrendOf("", "", []stat.Epoch{e}).FiveMinutes[0].RateUnreliable; got != tt.want {
 			t.Errorf("%s: unreliable %t, want %t", name, got, tt.want)
 		}
 	}

@@ -89,7 +89,7 @@ func TestGapsAreNotCorrectedTwice(t *testing.T) {
 				}
 			}
 			sums.OBS = s.Observed(sums)
-			got, _ := stat.CourseOf("", "", []stat.Epoch{{Totals: sums}}).HeartRate.Float()
+			got, _ := stat.TrendOf("", "", []stat.Epoch{{Totals: sums}}).HeartRate.Float()
 			must.Equal(t, math.Abs(got-s.HeartRate()) < 0.2, true)
 			must.Equal(t, sums.OBS, tt.want)
 		})

@@ -10,8 +10,8 @@ import (
 	"statnet/ecg/event"
 )
 
-// Pattern names a finding that the querier derives from the five-minute values of a course. No gateway
-// reports it, and no result stores it. [PatientCourse.ForDisplay] lists it among the events, so that a
+// Pattern names a finding that the querier derives from the five-minute values of a trend. No gateway
+// reports it, and no result stores it. [PatientTrend.ForDisplay] lists it among the events, so that a
 // doctor sees and reviews it like one. read.json stores these names.
 type Pattern string
 
@@ -69,9 +69,9 @@ func (e Event) describePattern(clock func(time.Time) string) string {
 	return fmt.Sprintf("%s, %d %% of all beats", e.Name(), e.Percent)
 }
 
-// findPatterns returns the patterns of a course. The two that last five minutes or more leave out the epochs that an
+// findPatterns returns the patterns of a trend. The two that last five minutes or more leave out the epochs that an
 // event of the same meaning explains.
-func (c PatientCourse) findPatterns() (out []Event) {
+func (c PatientTrend) findPatterns() (out []Event) {
 	isSlow := func(f FiveMinutes) bool { return f.isSlow() && !c.halfCovered(f.From, f.end(), event.Bradycardia) }
 	for _, run := range runsOf(c.FiveMinutes, isSlow) {
 		e := c.patternOver(SlowRate, run)
@@ -90,8 +90,8 @@ func (c PatientCourse) findPatterns() (out []Event) {
 	return out
 }
 
-// burden returns the ventricular burden of a course that has ventricular beats. It lasts as long as the recording.
-func (c PatientCourse) burden() Event {
+// burden returns the ventricular burden of a trend that has ventricular beats. It lasts as long as the recording.
+func (c PatientTrend) burden() Event {
 	beating := slices.DeleteFunc(slices.Clone(c.FiveMinutes), func(f FiveMinutes) bool { return f.Beats+f.VentricularBeats == 0 })
 	e := c.patternOver(VentricularBurden, beating)
 	e.HeartRate, e.BeganEarlier, e.Ongoing = 0, false, false // it is no episode
@@ -127,7 +127,7 @@ func ventricularPercent(five []FiveMinutes) int {
 }
 
 // halfCovered reports whether events of the given kinds fill at least half of a period.
-func (c PatientCourse) halfCovered(from, to time.Time, kinds ...event.Kind) bool {
+func (c PatientTrend) halfCovered(from, to time.Time, kinds ...event.Kind) bool {
 	var covered int64
 	for _, e := range c.Events {
 		if slices.Contains(kinds, e.Kind) {
@@ -152,8 +152,8 @@ func runsOf(five []FiveMinutes, is func(FiveMinutes) bool) (runs [][]FiveMinutes
 	return runs
 }
 
-// patternOver returns a pattern that lasts for some of the course's epochs.
-func (c PatientCourse) patternOver(p Pattern, run []FiveMinutes) Event {
+// patternOver returns a pattern that lasts for some of the trend's epochs.
+func (c PatientTrend) patternOver(p Pattern, run []FiveMinutes) Event {
 	first, last := run[0], run[len(run)-1]
 	rate, _ := meanRate(run).Float()
 	e := Event{Kind: event.Bradycardia, Pattern: p, From: first.From, To: last.end(), HeartRate: int(math.Round(rate)), Source: FromSums,
@@ -165,7 +165,7 @@ func (c PatientCourse) patternOver(p Pattern, run []FiveMinutes) Event {
 }
 
 // EpochsOf returns the starts of the epochs of a pattern or a bradycardia, with the slowest one or that with the most ventricular beats first.
-func (c PatientCourse) EpochsOf(pattern Event) (starts []time.Time) {
+func (c PatientTrend) EpochsOf(pattern Event) (starts []time.Time) {
 	during := slices.DeleteFunc(slices.Clone(c.FiveMinutes), func(f FiveMinutes) bool { return f.From.Before(pattern.From) || !f.From.Before(pattern.To) })
 	if pattern.Kind == event.Bradycardia {
 		during = slices.DeleteFunc(during, func(f FiveMinutes) bool { _, ok := f.RateWithin(pattern); return !ok })
@@ -181,9 +181,9 @@ func (c PatientCourse) EpochsOf(pattern Event) (starts []time.Time) {
 	return starts
 }
 
-// stripOfPattern returns the strip of the first of [PatientCourse.EpochsOf] that has one, or nil. For a burden,
+// stripOfPattern returns the strip of the first of [PatientTrend.EpochsOf] that has one, or nil. For a burden,
 // a strip that hides ectopic beats yields to that of another epoch with such a burden.
-func (c PatientCourse) stripOfPattern(e Event) (lastResort *ECG) {
+func (c PatientTrend) stripOfPattern(e Event) (lastResort *ECG) {
 	if len(c.ECG) == 0 {
 		return nil
 	}
@@ -206,13 +206,13 @@ func (c PatientCourse) stripOfPattern(e Event) (lastResort *ECG) {
 }
 
 // hasBurdenAt reports whether the epoch that begins at a time reaches a ventricular burden by itself.
-func (c PatientCourse) hasBurdenAt(start time.Time) bool {
+func (c PatientTrend) hasBurdenAt(start time.Time) bool {
 	i := slices.IndexFunc(c.FiveMinutes, func(f FiveMinutes) bool { return f.From.Equal(start) })
 	return i >= 0 && ventricularPercent(c.FiveMinutes[i:i+1]) >= burdenPercent
 }
 
 // hidesEctopy reports whether VT, VF, asystole and unread time fill at least half of a strip.
-func (c PatientCourse) hidesEctopy(s ECG) bool {
+func (c PatientTrend) hidesEctopy(s ECG) bool {
 	kinds := []event.Kind{event.VentricularTachycardia, event.VentricularFibrillation, event.Asystole, event.SignalLost, event.Artefact}
 	return c.halfCovered(s.From, s.End(), kinds...)
 }
@@ -241,7 +241,7 @@ func (t Topic) Title() string {
 }
 
 // Unlisted returns how many events of a topic were counted, but had no slot in their epoch's notes.
-func (c PatientCourse) Unlisted(t Topic) uint64 {
+func (c PatientTrend) Unlisted(t Topic) uint64 {
 	if t.Pattern != "" {
 		return 0
 	}

@@ -126,7 +126,7 @@ func selectValues(values ...int) Selection {
 // Selection returns the components that spec releases: the fewest from which its
 // value, parts and data quality follow. Gateways, verifiers and the querier
 // derive it separately from the registered query. It returns 0, which
-// Validate refuses, if spec is not valid, and for a course, which has no sum.
+// Validate refuses, if spec is not valid, and for a trend, which has no sum.
 func (spec Spec) Selection() Selection {
 	if spec.Validate() != nil {
 		return 0
@@ -197,7 +197,7 @@ func (spec Spec) components() Selection {
 		return moments | selectValues(valueM, valueD2, valueNN50, valueNIRR) | rhythm
 	case Patients:
 		return selWithFigures
-	default: // Course has no sums
+	default: // Trend has no sums
 		return 0
 	}
 }

@@ -12,10 +12,10 @@ func TestAnUnknownStatisticSelectsNoSums(t *testing.T) {
 	}
 }
 
-func TestEveryStatisticButCourseSelectsSums(t *testing.T) {
+func TestEveryStatisticButTrendSelectsSums(t *testing.T) {
 	for _, s := range Statistics() {
 		got := Spec{Statistic: s, Signal: RR}.components()
-		if want := s != Course; (got != 0) != want {
+		if want := s != Trend; (got != 0) != want {
 			t.Errorf("%s selects %#x, want sums: %t; each statistic needs a case in Spec.components", s, got, want)
 		}
 	}

@@ -31,7 +31,7 @@ const (
 	Burden     Statistic = "burden"     // irregular rhythm, pauses, fast and slow time, RR only
 	Profile    Statistic = "profile"    // one to three days in cells of hours, RR only; see Cells
 	Series     Statistic = "series"     // mean and stddev of one hour; see Hours
-	Course     Statistic = "course"     // trend of named patients, by epoch, RR only; see PatientCourse
+	Trend      Statistic = "course"     // trend of named patients, by epoch, RR only; see PatientTrend
 	Patients   Statistic = "patients"   // figures across a cohort, each patient counted once, RR only; see PerPatient
 )
 
@@ -39,7 +39,7 @@ const (
 // It lacks [Patients], whose result excludes all others about the same time.
 func Statistics() []Statistic {
 	return []Statistic{Count, Sum, Mean, Variance, StdDev, RMSSD, PNN50, CV, Min, Max, Median, Quantile,
-		Histogram, Summary, Arrhythmia, Burden, Profile, Series, Course}
+		Histogram, Summary, Arrhythmia, Burden, Profile, Series, Trend}
 }
 
 // Signal names the series from which a statistic is computed.
@@ -75,7 +75,7 @@ type Spec struct {
 
 	All bool // Variance and StdDev of RR only: also the sums of all intervals; see Moments
 
-	ECG bool // Course only: with strips of 30 s
+	ECG bool // Trend only: with strips of 30 s
 
 	// Undivided omits the within-patient sums of squares, when disclosure control forbids them. A
 	// variance is then not split into parts, and there is no SDNN of several patients.
@@ -86,7 +86,7 @@ type Spec struct {
 var ErrSpec = errors.New("not a query that statnet answers")
 
 // rrOnly are defined on intervals: TF has no successive differences of rates.
-var rrOnly = []Statistic{RMSSD, PNN50, CV, Arrhythmia, Burden, Profile, Course, Patients}
+var rrOnly = []Statistic{RMSSD, PNN50, CV, Arrhythmia, Burden, Profile, Trend, Patients}
 
 // Validate reports every problem of spec at once, each with a value that works.
 func (spec Spec) Validate() error {
@@ -107,7 +107,7 @@ func (spec Spec) Validate() error {
 	refuse(spec.Rhythm && (spec.Signal != RR || !is(Summary, Arrhythmia, Profile)), "rhythm: only with summary, arrhythmia and profile of rr")
 	refuse(spec.Undivided && !spec.Divides(), "undivided: %s has no parts within and between patients", spec.Statistic)
 	refuse(spec.All && !spec.OffersAll(), "all: only with variance and stddev of rr")
-	refuse(spec.ECG && !is(Course), "ecg: only with course")
+	refuse(spec.ECG && !is(Trend), "ecg: only with course")
 	refuse(spec.Closed && !is(Profile), "closed: only a profile has cells")
 	refuse(is(Profile) != (spec.Cells != 0) || spec.Cells>>NumCells != 0, "cells %#x: a profile opens 1 to %d, no other statistic any", spec.Cells, NumCells)
 	if len(errs) > 0 {
@@ -118,7 +118,7 @@ func (spec Spec) Validate() error {
 
 // NeedsRhythm reports whether spec needs the rhythm counts, which exist since protocol version 3.
 func (spec Spec) NeedsRhythm() bool {
-	return spec.Rhythm || slices.Contains([]Statistic{Burden, Profile, Course, Patients}, spec.Statistic)
+	return spec.Rhythm || slices.Contains([]Statistic{Burden, Profile, Trend, Patients}, spec.Statistic)
 }
 
 // OffersAll reports whether spec may also select the sums of all intervals.

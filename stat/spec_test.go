@@ -20,7 +20,7 @@ func specs() (out []stat.Spec) {
 			if s == stat.Profile {
 				spec.Cells = 0b1011
 			}
-			if spec.Validate() == nil && s != stat.Course { // which opens no sum
+			if spec.Validate() == nil && s != stat.Trend { // which opens no sum
 				out = append(out, spec)
 			}
 		}
@@ -35,7 +35,7 @@ func TestSpecsSurviveTheWire(t *testing.T) {
 		stat.Spec{Statistic: stat.Summary, Signal: stat.RR, Rhythm: true}, stat.Spec{Statistic: stat.Arrhythmia, Signal: stat.RR, Rhythm: true},
 		stat.Spec{Statistic: stat.Profile, Signal: stat.RR, Rhythm: true, Cells: 1<<stat.NumCells - 1},
 		stat.Spec{Statistic: stat.Profile, Signal: stat.RR, Cells: 0b1011, Closed: true}, stat.Spec{Statistic: stat.StdDev, Signal: stat.HR, Undivided: true},
-		stat.Spec{Statistic: stat.Course, Signal: stat.RR}, stat.Spec{Statistic: stat.Course, Signal: stat.RR, ECG: true})
+		stat.Spec{Statistic: stat.Trend, Signal: stat.RR}, stat.Spec{Statistic: stat.Trend, Signal: stat.RR, ECG: true})
 	if len(all) != 18+12+10 {
 		t.Errorf("%d queries, want 18 of rr, 12 of hr and 10", len(all))
 	}
@@ -106,7 +106,7 @@ func FuzzParseSpec(f *testing.F) {
 		if string(spec.Statistic) != statistic || !bytes.Equal(spec.Params(), params) {
 			t.Errorf("accepted %q %q, canonical is %q %q", statistic, params, spec.Statistic, spec.Params())
 		}
-		if (spec.Selection().Validate() != nil) != (spec.Statistic == stat.Course) {
+		if (spec.Selection().Validate() != nil) != (spec.Statistic == stat.Trend) {
 			t.Errorf("accepted query %+v has no selection", spec)
 		}
 	})

@@ -14,9 +14,9 @@ import (
 // TestRuleCoversOnlyItsStatistics checks the statistics that a rule allows under another name or
 // only together with a second right.
 func TestRuleCoversOnlyItsStatistics(t *testing.T) {
-	summary, trend := stat.Spec{Statistic: stat.Summary}, stat.Spec{Statistic: stat.Course}
+	summary, trend := stat.Spec{Statistic: stat.Summary}, stat.Spec{Statistic: stat.Trend}
 	withRhythm := stat.Spec{Statistic: stat.Summary, Rhythm: true}
-	withECG := stat.Spec{Statistic: stat.Course, ECG: true}
+	withECG := stat.Spec{Statistic: stat.Trend, ECG: true}
 	for _, tt := range []struct {
 		granted []string
 		spec    stat.Spec
@@ -114,7 +114,7 @@ func TestVerifierSignatureIsChecked(t *testing.T) {
 // patient trend whose answer names other ones.
 func TestTrendOpensTheAcceptedCommitments(t *testing.T) {
 	l := ledgerOf(t, fsmtest.Options{Proofs: true, Statistics: "course"})
-	id := l.Ask(l.ByName(fsmtest.Asking(l.QueryRecord(), stat.Course, 0), "p-0001"))
+	id := l.Ask(l.ByName(fsmtest.Asking(l.QueryRecord(), stat.Trend, 0), "p-0001"))
 	a := l.AnswerRecord(id, gw1)
 	must.OK(t, l.State.CheckAnswer(l.Query(id), gw1, a))
 	a.Opened[0].End = a.Opened[0].Start

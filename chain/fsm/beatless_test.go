@@ -85,9 +85,9 @@ func TestAStayCannotBeginBeatless(t *testing.T) {
 	must.OK(t, err)
 }
 
-// TestBeatlessEpochsCountInCoursesOnly uses a patient whose only epoch in the last hour is
+// TestBeatlessEpochsCountInTrendsOnly uses a patient whose only epoch in the last hour is
 // beatless.
-func TestBeatlessEpochsCountInCoursesOnly(t *testing.T) {
+func TestBeatlessEpochsCountInTrendsOnly(t *testing.T) {
 	l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true, Statistics: "mean, series, course"})
 	last, her := l.LastEpoch(), record.PseudonymOf(l.Cluster.Name, "p-0001")
 	l.Sample(last - 14)
@@ -112,9 +112,9 @@ func TestBeatlessEpochsCountInCoursesOnly(t *testing.T) {
 		t.Errorf("cells of %v patients, want 0, 6 and 5", got)
 	}
 
-	q = l.Query(l.Ask(l.ByName(fsmtest.Asking(l.QueryRecord(), stat.Course, 0), "p-0001")))
+	q = l.Query(l.Ask(l.ByName(fsmtest.Asking(l.QueryRecord(), stat.Trend, 0), "p-0001")))
 	links := l.State.Links(q, l.State.Bounds(q, q.Segments())[0])
 	if err := l.State.CheckAnswer(q, gw1, l.AnswerRecord(q.ID, gw1)); err != nil || len(links) != 2 {
-		t.Errorf("course: %v, %d commitments; want the one before the window and the beatless one", err, len(links))
+		t.Errorf("trend: %v, %d commitments; want the one before the window and the beatless one", err, len(links))
 	}
 }

@@ -84,13 +84,13 @@ func (b Bound) recorded() bool {
 // accepted below the QUERY's leaf. They are fixed once the QUERY is logged, so gateways, verifiers
 // and readers agree whenever they look. Commitments from before a reset of the chain are ignored.
 //
-// A span with only beatless epochs counts in a course but not in a sum, where it would add a
+// A span with only beatless epochs counts in a trend but not in a sum, where it would add a
 // patient to the minimum cohort.
 func (s *State) Bounds(q *Query, segments []Segment) (out []Bound) {
 	for _, x := range segments {
 		b := s.boundOf(s.ChainOfSpan(q, x.Patient, x.Span), x.Span, q.Leaf)
-		countsInCourse := q.Course() && b.Start.Epoch != b.End.Epoch
-		if b.recorded() || countsInCourse {
+		countsInTrend := q.Trend() && b.Start.Epoch != b.End.Epoch
+		if b.recorded() || countsInTrend {
 			out = append(out, b)
 		}
 	}

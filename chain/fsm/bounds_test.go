@@ -70,7 +70,7 @@ func TestAResetLosesOneStayOnly(t *testing.T) {
 	reset.Anew = []record.Pseudonym{w.Pseudonym(p)}
 	w.Accept(gw1, reset)
 
-	q := w.register(fsmtest.Doctor, fsmtest.Asking(w.Want(fsmtest.Doctor, w.span(0, 120), p), stat.Course, 0))
+	q := w.register(fsmtest.Doctor, fsmtest.Asking(w.Want(fsmtest.Doctor, w.span(0, 120), p), stat.Trend, 0))
 	must.Equal(t, w.openedOf(q, p), [][2]uint64{{0, w.epoch(10)}, {0, w.epoch(90)}})
 	a := w.AnswerRecord(q.ID, gw1)
 	must.Equal(t, len(a.Parts), 2)

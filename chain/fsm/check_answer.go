@@ -18,7 +18,7 @@ func (s *State) CheckAnswer(q *Query, gateway string, a *record.Answer) error {
 	if !slices.Equal(a.Opened, Opened(bounds)) || !slices.EqualFunc(a.AllPatients(), bounds, samePatient) {
 		return refuse(Malformed, "ANSWER by %s: opens other commitments than its patients' newest in the queried time, or there are none", gateway)
 	}
-	if q.Course() {
+	if q.Trend() {
 		if err := s.checkChains(gateway, q, a, bounds); err != nil {
 			return err
 		}

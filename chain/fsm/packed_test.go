@@ -34,7 +34,7 @@ func watched(t *testing.T, rounds int) (l *fsmtest.Ward, ids []record.Hash) {
 }
 
 func trendOf(l *fsmtest.Ward, window record.Span, patient string) *record.Query {
-	return fsmtest.Asking(l.Want(fsmtest.Doctor, window, patient), stat.Course, 0)
+	return fsmtest.Asking(l.Want(fsmtest.Doctor, window, patient), stat.Trend, 0)
 }
 
 // whole returns the state of l without an archive, which packs nothing.

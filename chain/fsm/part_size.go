@@ -8,7 +8,7 @@ import (
 // partSize returns the number of patients that one part of an answer may hold. It refuses a query
 // whose sums could wrap around, because the result would be wrong without any error.
 func (cfg *settings) partSize(spec stat.Spec, q *record.Query, c cohort) (partSize int, err error) {
-	if spec.Statistic == stat.Course {
+	if spec.Statistic == stat.Trend {
 		return 1, checkOnePartEach(c)
 	}
 	epochs := int64((q.To - q.From) / record.WindowGrain) // a QUERY's times are below 2^40
@@ -33,7 +33,7 @@ func (cfg *settings) partSize(spec stat.Spec, q *record.Query, c cohort) (partSi
 	return size, nil
 }
 
-// checkOnePartEach refuses a course for which a gateway has more segments than an ANSWER has parts.
+// checkOnePartEach refuses a trend for which a gateway has more segments than an ANSWER has parts.
 func checkOnePartEach(c cohort) error {
 	for i, path := range c.asked {
 		if c.spans[i] > record.MaxParts {

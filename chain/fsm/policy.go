@@ -118,7 +118,7 @@ func (s *State) Authorise(querier string, q *record.Query) (Plan, error) {
 	if err := cmp.Or(s.checkAllCounted(q), s.checkPatientsProvable(q)); err != nil {
 		return Plan{}, err
 	}
-	if err := errors.Join(s.checkRhythmProvable(q), s.checkHourlyEdges(q), s.checkCourseAge(q), s.checkWindowProvable(q)); err != nil {
+	if err := errors.Join(s.checkRhythmProvable(q), s.checkHourlyEdges(q), s.checkTrendAge(q), s.checkWindowProvable(q)); err != nil {
 		return Plan{}, err
 	}
 	plan, err := s.settings.authorise(querier, q, s.PatientsOf(q))

@@ -238,9 +238,9 @@ func Covers(r config.Rule, spec stat.Spec) bool {
 	switch spec.Statistic {
 	case stat.Burden:
 		return rhythm
-	case stat.Course:
+	case stat.Trend:
 		ecgAllowed := !spec.ECG || has(config.ECG)
-		return has(stat.Course) && ecgAllowed
+		return has(stat.Trend) && ecgAllowed
 	case stat.Profile:
 		hourly := has(stat.Profile) || has(stat.Series)
 		return hourly && rhythmAllowed
@@ -264,7 +264,7 @@ type Plan struct {
 	Apart      uint64 // k of disclosure control: no combination of results may isolate fewer patients
 	MaxRepeats int    // how often the querier may run the same query
 	Budget     int    // units a day that a gateway spends on one patient
-	Cost       int    // units of this query: 1, or a profile's open cells, or a course's hours
+	Cost       int    // units of this query: 1, or a profile's open cells, or a trend's hours
 }
 
 // authorise checks a query against the policy and returns its plan. patients are the members of its
@@ -291,8 +291,8 @@ func (cfg *settings) authorise(querier string, q *record.Query, patients []recor
 	switch spec.Statistic {
 	case stat.Profile:
 		d.Cost, err = g.profileCost(spec, q)
-	case stat.Course:
-		d.Cost, err = g.courseCost(q)
+	case stat.Trend:
+		d.Cost, err = g.trendCost(q)
 	}
 	if err != nil {
 		return Plan{}, err

@@ -59,7 +59,7 @@ func (r *Receipt) LacksProofs(report *Report) bool {
 // KeepProofs copies from an earlier receipt of the same query the ciphertexts and proofs that r lacks,
 // because the verifiers may no longer have them. r must not be signed yet.
 func (r *Receipt) KeepProofs(report *Report, earlier *Receipt) {
-	if !report.Query.Course() && !r.HasAddedBlobs(report) {
+	if !report.Query.Trend() && !r.HasAddedBlobs(report) {
 		err := r.AddBlobs(report, func(digest record.Hash) ([]byte, error) {
 			if i, ok := slices.BinarySearchFunc(earlier.Blobs, Blob{Digest: digest}, byDigest); ok {
 				return earlier.Blobs[i].load()

@@ -137,7 +137,7 @@ func TestAnAuditorCatchesAQuerierWhoColludes(t *testing.T) {
 	}{
 		{stat.Mean, 1, func(*record.Answer) {}, "entry 0 lies outside the queried time, or counts it twice"},
 		{stat.Mean, 0, func(a *record.Answer) { a.Opened[0].End[31] ^= 1 }, "the proofs do not lead to the commitment that the answer opens"},
-		{stat.Course, 0, func(a *record.Answer) { a.Parts[0].Proof[0] ^= 1 }, "entry 0 has other commitments than its trend opens"},
+		{stat.Trend, 0, func(a *record.Answer) { a.Parts[0].Proof[0] ^= 1 }, "entry 0 has other commitments than its trend opens"},
 	} {
 		w, honestly, _ := auditedHour(t, tt.statistic)
 		w.from += tt.shift
@@ -157,8 +157,8 @@ func (f *fixture) addBlob(data []byte) {
 }
 
 func TestAGatewayCannotPassItsTrendOffAsTheEpochProofs(t *testing.T) {
-	w, _, _ := auditedHour(t, stat.Course)
-	id, sealed := w.Ask(w.query(stat.Course, 12)), []byte(epochsMagic+"no path")
+	w, _, _ := auditedHour(t, stat.Trend)
+	id, sealed := w.Ask(w.query(stat.Trend, 12)), []byte(epochsMagic+"no path")
 	answers := honest(w.Ledger, id)
 	answers[gateway1].Parts[0].Ciphertext = sha256.Sum256(sealed)
 	f := w.end(id, answers)

@@ -73,7 +73,7 @@ func (v *epochVerifier) checkAnswers(ctx context.Context, paths []path) error {
 			if n < 0 {
 				return fail("epochs", gateway, "entry %d lies outside the queried time, or counts it twice", i)
 			}
-			if v.Query.Course() && p.chain(a.Opened[i].Start).Digest() != a.Parts[i].Proof {
+			if v.Query.Trend() && p.chain(a.Opened[i].Start).Digest() != a.Parts[i].Proof {
 				return fail("epochs", gateway, "entry %d has other commitments than its trend opens", i)
 			}
 			if err := v.checkPath(ctx, segments[n], a.Opened[i], p); err != nil {

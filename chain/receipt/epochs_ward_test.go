@@ -195,7 +195,7 @@ func (w *epochWard) ask(q *record.Query) *fixture {
 }
 
 func (w *epochWard) end(id record.Hash, answers map[string]*record.Answer) *fixture {
-	if !w.Query(id).Course() {
+	if !w.Query(id).Trend() {
 		return opened(w.Ledger, id, answers)
 	}
 	list := w.RepliesOf(id, answers)
@@ -259,7 +259,7 @@ const epochsMagic = "statnet/epochs/v1\x00"
 
 // forSumsAndTrends runs a test for both kinds of result.
 func forSumsAndTrends(t *testing.T, name string, test func(*testing.T, stat.Statistic)) {
-	for _, statistic := range []stat.Statistic{stat.Mean, stat.Course} {
+	for _, statistic := range []stat.Statistic{stat.Mean, stat.Trend} {
 		t.Run(name+"/"+string(statistic), func(t *testing.T) { test(t, statistic) })
 	}
 }

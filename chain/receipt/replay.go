@@ -117,7 +117,7 @@ func (c *checker) checkComplete() error {
 func (c *checker) checkReleased() error {
 	q := c.report.Query
 	t := q.LatestTally()
-	lacksSum := t == nil && !q.Course()
+	lacksSum := t == nil && !q.Trend()
 	if !q.Outcome.Opened() || lacksSum {
 		return fail("END", fmt.Sprintf("outcome %s (leaf %d)", q.Outcome, q.CloseLeaf), "nothing was decrypted")
 	}
@@ -125,10 +125,10 @@ func (c *checker) checkReleased() error {
 		c.warn("%s was %s: its patients are missing from the answer", g.Path, g.Reason)
 	}
 	slices.Sort(c.report.Warnings)
-	if q.Course() {
+	if q.Trend() {
 		c.addLine("accepted list: %d of %d answers", len(q.AcceptedGateways()), len(q.Asked))
 		c.addLine("END: outcome %s (leaf %d)", q.Outcome, q.CloseLeaf)
-		return c.decryptCourses(nil)
+		return c.decryptTrends(nil)
 	}
 	c.addLine("accepted list: %d of %d answers, sum and %d shares", len(q.AcceptedGateways()), len(q.Asked), len(t.Shares))
 	if c.report.legacy {

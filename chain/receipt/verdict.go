@@ -55,7 +55,7 @@ func (d Doubt) advise(what string) string {
 // an audit needs.
 func (r *Report) RewriteStep() string {
 	flags := "--receipt FILE"
-	if !r.Query.Course() && r.scope.keyDoubt.Why == "" {
+	if !r.Query.Trend() && r.scope.keyDoubt.Why == "" {
 		flags += " --with-key"
 	}
 	return fmt.Sprintf("Ask the querier for the receipt that `statnet report %x %s` writes, "+
@@ -85,7 +85,7 @@ func (r *Report) doubtOfAbsentProofs() Doubt {
 }
 
 func (r *Report) doubtOfFigures() Doubt {
-	isSum := !r.Query.Course()
+	isSum := !r.Query.Trend()
 	switch {
 	case r.scope.isRecomputed:
 		return Doubt{}

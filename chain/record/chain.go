@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 )
 
-// Chain lists the commitments that a course (patient trend) opens, ascending, each as its epoch (4
+// Chain lists the commitments that a patient trend opens, ascending, each as its epoch (4
 // bytes) and its value (32 bytes). It takes the place of a proof in an ANSWER's part: verifiers
 // build the same list from the commitments that they accepted.
 type Chain []byte

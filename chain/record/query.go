@@ -210,8 +210,8 @@ type Opened struct {
 // Part is one ciphertext and the patients whose values it sums.
 type Part struct {
 	_          struct{}    `cbor:",toarray"`
-	Ciphertext Hash        // digest of the ciphertext object; for a course, of the HPKE ciphertext
-	Proof      Hash        // digest of its proof, of a course that of its Chain; zero when the proof system is "none"
+	Ciphertext Hash        // digest of the ciphertext object; for a trend, of the HPKE ciphertext
+	Proof      Hash        // digest of its proof, of a trend that of its Chain; zero when the proof system is "none"
 	ProofSize  uint64      // bytes
 	Patients   []Pseudonym // ascending; with proofs, a patient occurs once for each span with data
 }

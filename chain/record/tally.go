@@ -153,7 +153,7 @@ type EndBody struct {
 	Outcome Outcome    `cbor:"1,keyasint"`
 	List    Hash       `cbor:"2,keyasint,omitzero"`  // SHA-256 of EncodeReplies, if there is no TALLY
 	Near    Hash       `cbor:"3,keyasint,omitzero"`  // OutcomeTooClose: the released query that it overlaps, if any
-	Shares  []EndShare `cbor:"4,keyasint,omitempty"` // in the order of the TALLY's servers; for OutcomeShareInvalid the invalid ones; none for a course
+	Shares  []EndShare `cbor:"4,keyasint,omitempty"` // in the order of the TALLY's servers; for OutcomeShareInvalid the invalid ones; none for a trend
 	Tally   uint64     `cbor:"5,keyasint,omitempty"` // leaf of the query's newest TALLY, or 0
 }
 
@@ -172,7 +172,7 @@ func (e *End) query([]byte) Hash       { return e.Body.QueryID }
 
 func (e *End) check() error {
 	b := &e.Body
-	sealed := b.Outcome.Opened() && b.Tally == 0 && b.List != Hash{} // a course: the answers go to the querier without a sum
+	sealed := b.Outcome.Opened() && b.Tally == 0 && b.List != Hash{} // a trend: the answers go to the querier without a sum
 	decrypted := b.Outcome.Opened() && !sealed
 	needsShares := decrypted || b.Outcome == OutcomeShareInvalid
 	switch {

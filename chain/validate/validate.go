@@ -12,10 +12,10 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/keys"
 	"statnet/chain/record"
+	"statnet/chain/trend"
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
 )
@@ -111,7 +111,7 @@ func (v *Validator) parseAnswer(a *Answer) (items []zk.Item, f *Fault) {
 	if len(a.Blobs) != perPart*len(a.Record.Parts) {
 		return nil, fault(record.CodeMalformed, "%d blobs for %d parts", len(a.Blobs), len(a.Record.Parts))
 	}
-	if v.Query.Course() {
+	if v.Query.Trend() {
 		return nil, v.checkSealed(a, perPart)
 	}
 	opened := a.Record.Opened
@@ -156,23 +156,23 @@ func (v *Validator) parseCiphertext(data []byte) (*he.Ciphertext, error) {
 // Protocol is a version of the ledger protocol, such as that of an [fsm.Query] or an [fsm.State].
 type Protocol interface{ Has(fsm.Feature) bool }
 
-// CourseFormat returns the format that a protocol version prescribes for patient trends.
-func CourseFormat(p Protocol) course.Format {
+// TrendFormat returns the format that a protocol version prescribes for patient trends.
+func TrendFormat(p Protocol) trend.Format {
 	switch {
 	case p.Has(fsm.AllIntervals):
-		return course.AllIntervals
+		return trend.AllIntervals
 	case p.Has(fsm.NotesV3):
-		return course.NotesV3
+		return trend.NotesV3
 	case p.Has(fsm.NotesV2):
-		return course.NotesV2
+		return trend.NotesV2
 	}
-	return course.NotesV1
+	return trend.NotesV1
 }
 
 // checkSealed validates an answer for a patient trend, whose content only the querier can decrypt.
 // It checks the digests, and that every patient's sealed data has the same fixed size.
 func (v *Validator) checkSealed(a *Answer, perPart int) *Fault {
-	size := CourseFormat(v.Query).SealedSize(v.Query.Record)
+	size := TrendFormat(v.Query).SealedSize(v.Query.Record)
 	for i, part := range a.Record.Parts {
 		if data := a.Blobs[perPart*i]; len(data) != size || sha256.Sum256(data) != part.Ciphertext {
 			return fault(record.CodeMalformed, "part %d: %d bytes, want %d, or another digest", i, len(data), size)

@@ -7,10 +7,10 @@ import (
 	"errors"
 	"testing"
 
-	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/keys"
 	"statnet/chain/record"
+	"statnet/chain/trend"
 	"statnet/chain/validate"
 	"statnet/crypto/zk"
 	"statnet/stat"
@@ -170,12 +170,12 @@ func TestCiphertexts(t *testing.T) {
 	}
 }
 
-// TestCourses checks that the sealed data and its commitments must be those that the gateway
+// TestTrends checks that the sealed data and its commitments must be those that the gateway
 // signed.
-func TestCourses(t *testing.T) {
+func TestTrends(t *testing.T) {
 	l, j := asking(t, fsmtest.Options{Proofs: true})
-	fsmtest.Asking(j.Query.Record, stat.Course, 0)
-	sealed, commitments := make([]byte, validate.CourseFormat(j.Query).SealedSize(j.Query.Record)), []byte("commitments")
+	fsmtest.Asking(j.Query.Record, stat.Trend, 0)
+	sealed, commitments := make([]byte, validate.TrendFormat(j.Query).SealedSize(j.Query.Record)), []byte("commitments")
 	for name, tt := range map[string]struct {
 		signed, came [][]byte
 		right        bool
@@ -193,8 +193,8 @@ func TestCourses(t *testing.T) {
 	}
 }
 
-// TestTheSizeOfACourseFollowsTheProtocol checks that queries of older protocol versions keep their sizes.
-func TestTheSizeOfACourseFollowsTheProtocol(t *testing.T) {
+// TestTheSizeOfATrendFollowsTheProtocol checks that queries of older protocol versions keep their sizes.
+func TestTheSizeOfATrendFollowsTheProtocol(t *testing.T) {
 	for protocol, size := range map[int]func(epochs int) int{
 		fsm.TallyVersion:      func(epochs int) int { return 1024 + 216*epochs + 1136 },
 		int(fsm.NotesV2):      func(epochs int) int { return 1024 + 358*epochs + 1136 },
@@ -203,8 +203,8 @@ func TestTheSizeOfACourseFollowsTheProtocol(t *testing.T) {
 	} {
 		l := fsmtest.Keyed(t, fsmtest.Options{Protocol: protocol})
 		j := &validate.Validator{Origin: l.State.Origin(), Query: l.Query(l.Ask(l.QueryRecord()))}
-		q := fsmtest.Asking(j.Query.Record, stat.Course, 0)
-		for _, format := range []course.Format{course.NotesV1, course.NotesV2, course.NotesV3, course.AllIntervals} {
+		q := fsmtest.Asking(j.Query.Record, stat.Trend, 0)
+		for _, format := range []trend.Format{trend.NotesV1, trend.NotesV2, trend.NotesV3, trend.AllIntervals} {
 			n := format.SealedSize(q)
 			faults, err := j.Check(t.Context(), []*validate.Answer{answered(l, j.Query, "gateway/gw-1", make([]byte, n))})
 			if want := size(int((q.To - q.From) / record.WindowGrain)); err != nil || (faults[0] == nil) != (n == want) {

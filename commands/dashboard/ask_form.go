@@ -57,7 +57,7 @@ const eventsAndECG = "Events and ECG"
 
 // specialStatistics are offered wherever the policy allows them.
 var specialStatistics = []choice{
-	{Value: string(stat.Course), Text: "for one patient and up to 7 days, as on the page Today"},
+	{Value: string(stat.Trend), Text: "for one patient and up to 7 days, as on the page Today"},
 	{Value: string(stat.Patients), Text: "means and shares with 95 % confidence intervals, to compare groups"},
 }
 
@@ -171,7 +171,7 @@ func (f *form) addOffers(c *config.Cluster, rules []config.Rule, whom string, ob
 
 // titleOf returns the form's name for a statistic.
 func titleOf(spec stat.Spec) string {
-	if spec.Statistic == stat.Course {
+	if spec.Statistic == stat.Trend {
 		return eventsAndECG
 	}
 	return report.NameOf(spec.Statistic, spec.Signal)

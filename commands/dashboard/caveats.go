@@ -84,13 +84,13 @@ func (d day) caveatsOf(r row, ward []string) caveats {
 func (d day) namedBy(m report.Message, patients []string) (ours, others bool) {
 	words := slices.DeleteFunc(idLike.FindAllString(m.Title+" "+m.Text, -1), mayBeAWord)
 	var own []string
-	courses := d.Shown.Courses.Summaries()
-	for _, c := range courses {
+	trends := d.Shown.Trends.Summaries()
+	for _, c := range trends {
 		if slices.Contains(patients, c.Patient) {
 			own = append(own, idsOf(c)...)
 		}
 	}
-	for _, c := range courses {
+	for _, c := range trends {
 		for _, id := range idsOf(c) {
 			if !slices.Contains(words, id) {
 				continue
@@ -102,8 +102,8 @@ func (d day) namedBy(m report.Message, patients []string) (ours, others bool) {
 	return ours, others
 }
 
-// idsOf returns the ids of a course's patient and of the gateways that held her.
-func idsOf(c stat.PatientCourse) []string {
+// idsOf returns the ids of a trend's patient and of the gateways that held her.
+func idsOf(c stat.PatientTrend) []string {
 	ids := []string{c.Patient, c.Gateway}
 	for _, a := range c.Absences {
 		ids = append(ids, a.Gateway)

@@ -8,9 +8,9 @@ import (
 	"statnet/internal/disk"
 	"statnet/roles/querier/outcome"
 	"statnet/roles/querier/report"
-	"statnet/test/courses"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 // changePages changes the page of every stored result.
@@ -57,7 +57,7 @@ func TestPermanentCaveatsAppearOnceBelowThePatients(t *testing.T) {
 func TestAPatientsPageSaysNothingOfOthers(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
-		keepDay(t, s, time.Now(), courses.Ward)
+		keepDay(t, s, time.Now(), trends.Ward)
 		const own, gateway, general = "p-0001 is late", "Gateway gw-3 is missing", "the clock is 10 s ahead"
 		changePages(t, s, func(_ []string, p *report.Page) {
 			p.Warnings = []report.Message{{Text: own}, {Text: "p-0001, p-0003 are omitted"}, {Title: gateway}, {Text: general}}
@@ -88,7 +88,7 @@ func TestAnOlderResultWarnsOnlyOfThePatientsWhoseRowsItGives(t *testing.T) {
 func TestAResultNamesThePatientsWhomItOmits(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
-		id := keepDay(t, s, time.Now(), courses.Ward)
+		id := keepDay(t, s, time.Now(), trends.Ward)
 		changePages(t, s, func(_ []string, p *report.Page) { p.Omitted = &report.Omitted{Patients: []string{"p-0011"}} })
 		wantAll(t, b.page("/answers/"+id), "Not in this result: p-0011.")
 	})

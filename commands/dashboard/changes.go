@@ -117,7 +117,7 @@ func compareResults(before, after entry) (c comparison, ok bool) {
 	switch {
 	case !after.hasLeadingFigure() || !before.hasLeadingFigure():
 		return c, false
-	case after.isCourse() && after.windowLength() < wholeDay: // a calm hour after an event is no recovery
+	case after.isTrend() && after.windowLength() < wholeDay: // a calm hour after an event is no recovery
 		return c, false
 	case before.Shown.Page.Whom != after.Shown.Page.Whom:
 		return comparison{remarks: []string{"not comparable: different patients"}}, false
@@ -171,9 +171,9 @@ func (c *comparison) setCountsAside() {
 // leadingEvents holds the most urgent event of those patients of a trend who have an urgent one.
 type leadingEvents map[string]stat.Event
 
-func leadingEventsOf(courses report.Courses) leadingEvents {
+func leadingEventsOf(trends report.Trends) leadingEvents {
 	out := leadingEvents{}
-	for _, c := range courses {
+	for _, c := range trends {
 		if e := c.Finding.Leading(); e != nil && e.Urgent() {
 			out[c.Summary.Patient] = *e
 		}
@@ -234,7 +234,7 @@ func describeChange(before, after entry) (text string, moved bool) {
 	}
 	switch {
 	case !ok || parts != nil:
-	case after.isCourse(): // its only figure counts patients, whose findings may be others
+	case after.isTrend(): // its only figure counts patients, whose findings may be others
 		parts = []string{"as many patients with a finding"}
 	case c.recounted != nil:
 		parts, c.recounted = []string{"only the number of beats has changed"}, nil
@@ -303,7 +303,7 @@ func newsOfQuery(e *entry, older []*entry) news {
 			parts = append(parts, x.String())
 		}
 	}
-	if e.isCourse() && (c.hasNewSign || f.X > n.gravest.was.X) { // a trend's events rank with the gravest figure
+	if e.isTrend() && (c.hasNewSign || f.X > n.gravest.was.X) { // a trend's events rank with the gravest figure
 		n.gravest = change{is: report.Number{Excess: 1}}
 	}
 	n.Title, n.Value, n.Unit = f.Name+": "+e.Whom+", "+e.Window(), f.Value, f.Unit
@@ -325,7 +325,7 @@ func trendOf(f report.Number, e *entry, older []*entry) template.HTML {
 		}
 	}
 	slices.Reverse(values)
-	return chart.Trend(values)
+	return chart.Sparkline(values)
 }
 
 // trueFirst is a comparison function that sorts true before false.

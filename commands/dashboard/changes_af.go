@@ -11,13 +11,13 @@ import (
 	"statnet/stat"
 )
 
-// afByPatient holds the AF of those patients of a course who have a recording. A value is nil if the
+// afByPatient holds the AF of those patients of a trend who have a recording. A value is nil if the
 // recording was not searched for AF, as before a cluster's update.
 type afByPatient map[string]*stat.AFSummary
 
-func afOf(courses []stat.PatientCourse) afByPatient {
+func afOf(trends []stat.PatientTrend) afByPatient {
 	out := afByPatient{}
-	for _, c := range courses {
+	for _, c := range trends {
 		if !report.IsMissing(c) && (c.AF == nil || c.AF.ReadableSeconds > 0) {
 			out[c.Patient] = c.AF
 		}
@@ -30,7 +30,7 @@ func hasAF(af *stat.AFSummary) bool { return af != nil && af.Episodes > 0 }
 // isSearched reports whether all of a recording was searched for AF, so that later AF may be called new.
 func isSearched(af *stat.AFSummary) bool { return af != nil && af.UnsearchedSeconds == 0 }
 
-// describeNewAF returns what the change of a course adds to its count of findings: who has new AF, and
+// describeNewAF returns what the change of a trend adds to its count of findings: who has new AF, and
 // that the earlier count rests on another analysis.
 func describeNewAF(before, after afByPatient) (remarks []string, isNew bool) {
 	var patients []string
@@ -72,7 +72,7 @@ func (r row) describeEarlierAF(entries []entry, to time.Time) string {
 	was, label := e.af[r.Patient], "Before ("+e.Window()+"): "
 	switch {
 	case hasAF(was):
-		return label + report.DescribeAF(stat.PatientCourse{AF: was}) + "."
+		return label + report.DescribeAF(stat.PatientTrend{AF: was}) + "."
 	case !hasAF(r.Summary.AF):
 		return ""
 	case was == nil:

@@ -9,17 +9,17 @@ import (
 	"statnet/ecg/event"
 	"statnet/roles/querier/report/names"
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/days"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 func TestPagesShowAFAndSVT(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001", "p-0002")
-		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
-			return []stat.PatientCourse{courses.Case("paroxysmal", "p-0001", to), courses.Case("svt", "p-0002", to)}
+		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
+			return []stat.PatientTrend{trends.Case("paroxysmal", "p-0001", to), trends.Case("svt", "p-0002", to)}
 		})
 		const burden = `AF burden 13\.\d % of .*: 3 episodes, longest 3 h`
 		for _, path := range []string{"/", first} {
@@ -57,13 +57,13 @@ func TestAFSinceYesterday(t *testing.T) {
 			testkit.At(t, eightOClock, func(t *testing.T) {
 				s, b := entered(t, "dr-a")
 				query := func(unsearched int) {
-					keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
+					keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
 						d := dayWith(to, tt.af...)
 						d.AddEvent(event.Pause, h, 4*time.Second, 0)
 						for _, e := range d.Epoch[unsearched:] {
 							e.ECG.Scope = event.WholeECG
 						}
-						return []stat.PatientCourse{d.Course("p-0001")}
+						return []stat.PatientTrend{d.Trend("p-0001")}
 					})
 				}
 				query(tt.unsearched)
@@ -87,7 +87,7 @@ func TestConfirmedAFExplainsRejectedBeats(t *testing.T) {
 		rejectedPercent uint64
 		want            int
 	}{{"AF", "", 13, nothingNew}, {"", confirmed, 13, nothingNew}, {"", notSo, 13, unjudged}, {"", confirmed, 40, unjudged}} {
-		c := courses.Case("paroxysmal", "p-1", eightOClock)
+		c := trends.Case("paroxysmal", "p-1", eightOClock)
 		c.RejectedBeats = c.Beats * tt.rejectedPercent / 100
 		read := []reading{{Patient: "p-1", Verdict: tt.verdict, Events: c.Events, Times: epochsOf(c.Events...)}}
 		p := patientOf(c, names.Person{Known: tt.known}, read, eightOClock.Add(-24*time.Hour), eightOClock)

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"statnet/roles/node"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/must"
 	"statnet/test/wardtest"
 )

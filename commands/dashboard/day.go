@@ -15,7 +15,7 @@ import (
 	"statnet/stat"
 )
 
-// day is the result of a course, joined with the doctor's own names and readings.
+// day is the result of a trend, joined with the doctor's own names and readings.
 type day struct {
 	entry
 	Patients   []row    // by urgency
@@ -80,23 +80,23 @@ func (e entry) end() time.Time   { return time.Unix(int64(e.Record.To), 0) }
 func (e entry) window() span                { return span{e.begin().Unix(), e.end().Unix()} }
 func (e entry) windowLength() time.Duration { return e.end().Sub(e.begin()) }
 
-// includes reports whether the entry is a result with a course of the patient, even one without data.
+// includes reports whether the entry is a result with a trend of the patient, even one without data.
 func (e entry) includes(patient string) bool {
 	_, ok := e.covered[patient]
 	return ok
 }
 
-// included returns the patients of whom the entry has a course.
+// included returns the patients of whom the entry has a trend.
 func (e entry) included() []string {
 	return slices.SortedFunc(maps.Keys(e.covered), web.CompareNatural)
 }
 
-func (e entry) isCourse() bool { return e.Record.Statistic == string(stat.Course) }
+func (e entry) isTrend() bool { return e.Record.Statistic == string(stat.Trend) }
 
-// hasCourses reports whether the entry is a course with a verified result.
-func (e entry) hasCourses() bool { return e.isCourse() && e.Readable() && !e.Shown.Page.Stopped() }
+// hasTrends reports whether the entry is a trend with a verified result.
+func (e entry) hasTrends() bool { return e.isTrend() && e.Readable() && !e.Shown.Page.Stopped() }
 
-// loadDay loads a course with all its patients, ordered by urgency, and compares their AF with that of other entries.
+// loadDay loads a trend with all its patients, ordered by urgency, and compares their AF with that of other entries.
 func (d *workspace) loadDay(e entry, others []entry) (*day, error) {
 	whole, err := d.results.whole(d.querier, e.StoredQuery)
 	if err != nil {
@@ -122,8 +122,8 @@ func (d *workspace) loadDay(e entry, others []entry) (*day, error) {
 	return out, nil
 }
 
-// unpack returns the patient of one of the day's courses. A course without ECG may be given strips.
-func (d day) unpack(c report.Course, strips ...stat.ECG) patient {
+// unpack returns the patient of one of the day's trends. A trend without ECG may be given strips.
+func (d day) unpack(c report.Trend, strips ...stat.ECG) patient {
 	id := c.Summary.Patient
 	whole := c.Unpack()
 	whole.ECG = append(whole.ECG, strips...)

@@ -32,8 +32,8 @@ func TestTodayNamesThoseWhoHaveLeftWithinItsWindow(t *testing.T) {
 		w := newAnsweringWard(t)
 		followLedger(t, w.s, l)
 		w.pauses["p-0001"] = start.Add(23 * time.Hour)
-		keepDay(t, w.s, start.Add(20*time.Hour), func(to time.Time) []stat.PatientCourse {
-			return []stat.PatientCourse{w.course("p-0003", to.Add(-24*time.Hour), to)}
+		keepDay(t, w.s, start.Add(20*time.Hour), func(to time.Time) []stat.PatientTrend {
+			return []stat.PatientTrend{w.trend("p-0003", to.Add(-24*time.Hour), to)}
 		})
 		wantAll(t, w.page("/"), "<b>p-0001</b> left")
 
@@ -74,9 +74,9 @@ func wardAfterDischarge(t *testing.T, hours uint64, patients ...string) *answeri
 
 func keepDayOf(t *testing.T, w *answeringWard, end time.Time, patients ...string) {
 	t.Helper()
-	keepDay(t, w.s, end, func(to time.Time) (all []stat.PatientCourse) {
+	keepDay(t, w.s, end, func(to time.Time) (all []stat.PatientTrend) {
 		for _, id := range patients {
-			all = append(all, w.course(id, to.Add(-24*time.Hour), to))
+			all = append(all, w.trend(id, to.Add(-24*time.Hour), to))
 		}
 		return all
 	})
@@ -149,13 +149,13 @@ func checkOldRoomIsDropped(t *testing.T, w *answeringWard, before time.Time) {
 	wantAll(t, w.page("/"), "Room 12")
 }
 
-// The resident has a pause at night, and is discharged before her doctor presses the button of Today.
+// The patient has a pause at night, and is discharged before her doctor presses the button of Today.
 func TestPages2TodayQueriesTheNightOfThoseWhoHaveLeft(t *testing.T) {
 	testkit.At(t, ledgerHour(50), func(t *testing.T) {
 		w := wardAfterDischarge(t, 46, "p-0001", "p-0004")
 		w.pauses["p-0001"] = ledgerHour(44)
 		if page := w.query("24h"); !strings.Contains(page, "Pause, 5") {
-			t.Error("Today does not show the pause of the resident who has left")
+			t.Error("Today does not show the pause of the patient who has left")
 		}
 		w.query("24h")
 		must.Equal(t, len(w.requests), 1) // her night is not queried twice
@@ -175,17 +175,17 @@ func TestARefusedDepartureCostsTheOthersNothing(t *testing.T) {
 func TestTheSheetOfADischargedPatientSendsNobodyToHerBed(t *testing.T) {
 	testkit.At(t, ledgerHour(30), func(t *testing.T) {
 		w := wardAfterDischarge(t, 27, "p-0001", "p-0004")
-		ended := func(patient string, to time.Time) stat.PatientCourse {
+		ended := func(patient string, to time.Time) stat.PatientTrend {
 			d := dayWith(to)
 			clear(d.Epoch[276:])
-			return d.Course(patient)
+			return d.Trend(patient)
 		}
-		empty := func(patient string, _ time.Time) stat.PatientCourse {
-			return stat.PatientCourse{Patient: patient, Gateway: "gw-1", Missing: "no_data"}
+		empty := func(patient string, _ time.Time) stat.PatientTrend {
+			return stat.PatientTrend{Patient: patient, Gateway: "gw-1", Missing: "no_data"}
 		}
-		for i, course := range []func(string, time.Time) stat.PatientCourse{ended, empty} {
-			id := keepDay(t, w.s, ledgerHour(time.Duration(25+i)), func(to time.Time) []stat.PatientCourse {
-				return []stat.PatientCourse{course("p-0001", to), course("p-0004", to)}
+		for i, trend := range []func(string, time.Time) stat.PatientTrend{ended, empty} {
+			id := keepDay(t, w.s, ledgerHour(time.Duration(25+i)), func(to time.Time) []stat.PatientTrend {
+				return []stat.PatientTrend{trend("p-0001", to), trend("p-0004", to)}
 			})
 			page := w.page("/patients/p-0001?of=" + id)
 			wantAll(t, page, "<b>Discharged ", []string{"<p>No signal since ", "<p>Nothing is known"}[i])

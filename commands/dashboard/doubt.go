@@ -8,7 +8,7 @@ import (
 )
 
 // A gateway rejects many beats of AF, of ectopy and of a rhythm with pauses. Once the doctor has
-// accepted such an event, they are no reason to call the recording not assessable. A course that
+// accepted such an event, they are no reason to call the recording not assessable. A trend that
 // statnet 0.10 or earlier stored has its rejected beats only as a total, so their time is estimated.
 
 // The largest shares of an epoch's beats that a rhythm explains.

@@ -7,9 +7,9 @@ import (
 
 	"statnet/ecg/event"
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/days"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 const notAssessable = "1 of 1 patient not assessable"
@@ -35,7 +35,7 @@ func TestOnePauseDoesNotExplainADayOfMisfits(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		d := searchedDay(episode{event.Pause, -time.Hour, 4 * time.Second, 0})
 		misfit(d.Epoch[:200], 45) // until six hours before the pause
-		b, _ := showing(t, d.Course("p-0001"))
+		b, _ := showing(t, d.Trend("p-0001"))
 		b.post(first+"/read", url.Values{"finding": {"pauses"}, "verdict": {confirmed}})
 		wantAll(t, b.page("/"), notAssessable, "do not fit a regular rhythm")
 	})
@@ -50,7 +50,7 @@ func TestAFExplainsOnlyItsOwnMisfits(t *testing.T) {
 		for _, e := range d.Epoch[:132] {
 			e.Analysable = 0
 		}
-		b, _ := showing(t, d.Course("p-0001"))
+		b, _ := showing(t, d.Trend("p-0001"))
 		b.read("Suspected AF", confirmed)
 		wantAll(t, b.page("/"), notAssessable, "do not fit a regular rhythm")
 	})
@@ -59,8 +59,8 @@ func TestAFExplainsOnlyItsOwnMisfits(t *testing.T) {
 func TestADischargedRowHasNoECGWithoutTheRight(t *testing.T) {
 	testkit.At(t, ledgerHour(50), func(t *testing.T) {
 		w := wardAfterDischarge(t, 46, "p-0001", "p-0004") // its rules grant no ECG
-		keepDay(t, w.s, ledgerHour(46), func(to time.Time) []stat.PatientCourse {
-			return []stat.PatientCourse{courses.Case("runs", "p-0001", to)}
+		keepDay(t, w.s, ledgerHour(46), func(to time.Time) []stat.PatientTrend {
+			return []stat.PatientTrend{trends.Case("runs", "p-0001", to)}
 		})
 		wantAll(t, w.page("/"), `href="/patients/p-0001"`, "VT")
 		wantNone(t, w.page("/"), `"trace-`)
@@ -109,11 +109,11 @@ func TestAConfirmedEventExplainsOnlyItsOwnTime(t *testing.T) {
 						e.Analysable = 0
 					}
 				}
-				current, older := d.Course("p-0001"), d.Course("p-0001")
+				current, older := d.Trend("p-0001"), d.Trend("p-0001")
 				for i := range older.FiveMinutes { // as 0.10 stored it
 					older.FiveMinutes[i].RejectedBeats = 0
 				}
-				for _, c := range []stat.PatientCourse{current, older} {
+				for _, c := range []stat.PatientTrend{current, older} {
 					b, _ := showing(t, c)
 					b.post(first+"/read", url.Values{"finding": {tt.finding}, "verdict": {confirmed}})
 					wantAll(t, b.page("/"), tt.want)
@@ -142,7 +142,7 @@ func TestConfirmedPausesKeepTheirCountBesideANewEvent(t *testing.T) {
 			testkit.At(t, eightOClock, func(t *testing.T) {
 				d := searchedDay(episode{vt, -time.Hour, tt.run, 150})
 				tt.pauses(d)
-				b, _ := showing(t, d.Course("p-0001"))
+				b, _ := showing(t, d.Trend("p-0001"))
 				b.post(first+"/read", url.Values{"finding": {"pauses"}, "verdict": {confirmed}})
 				b.shows("/", "1 of 1 patient to review.*"+tt.want)
 			})
@@ -155,7 +155,7 @@ func TestEachReadingBelowConfirmedPausesNamesItsEvents(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		d := searchedDay(episode{vt, -time.Hour, 2 * time.Second, 190})
 		pauseAllDay(d)
-		b, _ := showing(t, d.Course("p-0001"))
+		b, _ := showing(t, d.Trend("p-0001"))
 		b.post(first+"/read", url.Values{"finding": {"pauses"}, "verdict": {confirmed}})
 		b.read("Non-sustained VT", confirmed)
 		b.shows("/", `Also: Non-sustained VT.* Pauses: confirmed.* Suspected VT: confirmed`)
@@ -180,7 +180,7 @@ func TestAConfirmedEventLendsNothingToOtherHours(t *testing.T) {
 				d := searchedDay()
 				add(d)
 				misfit(d.Epoch[:100], 45)
-				b, _ := showing(t, d.Course("p-0001"))
+				b, _ := showing(t, d.Trend("p-0001"))
 				b.post(first+"/read", url.Values{"finding": {finding}, "verdict": {confirmed}})
 				b.shows("/", notAssessable)
 			})

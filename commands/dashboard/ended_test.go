@@ -13,7 +13,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// VF fades into noise, and then the strap sends nothing. The doctor queries ten minutes later.
+// VF fades into noise, and then the patch sends nothing. The doctor queries ten minutes later.
 func TestPages2AnEndThatBeginsWithNoiseIsNamedAsAnEnd(t *testing.T) {
 	from := time.Date(2026, 12, 22, 0, 0, 0, 0, time.UTC)
 	const end, last = 23*time.Hour + 50*time.Minute, days.Epochs - 1
@@ -21,7 +21,7 @@ func TestPages2AnEndThatBeginsWithNoiseIsNamedAsAnEnd(t *testing.T) {
 	d.AddEvent(event.VentricularFibrillation, end-4*time.Minute, 3*time.Minute+33*time.Second, 0)
 	d.AddEvent(event.Artefact, end-27*time.Second, 28*time.Second, 0)
 	d.Epoch[last-1], d.Epoch[last] = nil, nil
-	title := report.FindingOf(d.Course("p-0001"), 24*time.Hour).Title
+	title := report.FindingOf(d.Trend("p-0001"), 24*time.Hour).Title
 	must.Contains(t, title, "Check the patient first")
 	if !strings.Contains(title, "signal since") {
 		t.Errorf("the title does not say that the signal has ended: %s", title)
@@ -32,10 +32,10 @@ func TestEveryFormatNamesTheEndOfTheSignal(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
 		const noise = -10*time.Minute - 27*time.Second
-		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
+		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
 			d := dayWith(to, episode{vf, noise - time.Minute, time.Minute, 0}, episode{event.Artefact, noise, 28 * time.Second, 0})
 			d.Epoch[days.Epochs-2], d.Epoch[days.Epochs-1] = nil, nil
-			return []stat.PatientCourse{d.Course("p-0001")}
+			return []stat.PatientTrend{d.Trend("p-0001")}
 		})
 		for _, path := range []string{"/", first, first + "/report.html", first + "/report.csv", first + "/fhir.json"} {
 			_, text := b.get(path)
@@ -46,7 +46,7 @@ func TestEveryFormatNamesTheEndOfTheSignal(t *testing.T) {
 }
 
 func TestNoiseWithinTheLastEpochIsNoEnd(t *testing.T) {
-	c := dayWith(eightOClock, episode{event.Artefact, -3 * time.Minute, time.Minute, 0}, episode{event.SignalLost, -2 * time.Minute, 2 * time.Minute, 0}).Course("p-0001")
+	c := dayWith(eightOClock, episode{event.Artefact, -3 * time.Minute, time.Minute, 0}, episode{event.SignalLost, -2 * time.Minute, 2 * time.Minute, 0}).Trend("p-0001")
 	must.HasPrefix(t, report.FindingOf(c, 24*time.Hour).Title, "Nothing found")
 	must.Equal(t, len(c.Events), 2)
 	for _, e := range c.Events {

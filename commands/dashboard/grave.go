@@ -7,7 +7,7 @@ import (
 )
 
 // isGrave reports whether the patient has a new event that notifies, or has no heartbeat at the window's end.
-// A lost signal counts, because an arrest can look like a strap that is off.
+// A lost signal counts, because an arrest can look like a patch that is off.
 func (p patient) isGrave() bool { return p.Open.Ended != nil || p.hasGraveEvent() }
 
 // hasGraveEvent reports whether the patient has a new event that notifies.

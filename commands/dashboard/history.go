@@ -23,14 +23,14 @@ const recentSpan = 14 * 24 * time.Hour
 type heading struct {
 	id       record.Hash
 	asked    time.Time
-	isCourse bool
+	isTrend  bool
 	weekly   bool
-	patients []string // those of a course
+	patients []string // those of a trend
 }
 
 func headingOf(k querier.StoredQuery) *heading {
-	h := &heading{id: k.ID, asked: k.Asked(), isCourse: k.Record.Statistic == string(stat.Course), weekly: k.Weekly}
-	if h.isCourse {
+	h := &heading{id: k.ID, asked: k.Asked(), isTrend: k.Record.Statistic == string(stat.Trend), weekly: k.Weekly}
+	if h.isTrend {
 		h.patients = k.Patients
 	}
 	return h
@@ -93,12 +93,12 @@ type selection struct {
 	listed int         // so many more entries of any kind
 	named  record.Hash // this query, and the entries before it, with which it is compared
 
-	// Of the queries before since, Today needs one course, which shows that a gap follows the doctor's first trend. It
+	// Of the queries before since, Today needs one trend, which shows that a gap follows the doctor's first trend. It
 	// also needs a whole day of each present patient, which may be her newest, or the one with which that is compared,
-	// and the courses that were queried during that day, which may have events that it lacks.
-	hasCourse bool
-	lacksDay  map[string]bool // by patient
-	dayBegan  time.Time       // the earliest of those days
+	// and the trends that were queried during that day, which may have events that it lacks.
+	hasTrend bool
+	lacksDay map[string]bool // by patient
+	dayBegan time.Time       // the earliest of those days
 }
 
 // newSelection returns the selection for a page that shows at most depth entries, or the query with an id.
@@ -119,7 +119,7 @@ func (c *selection) wants(h *heading) bool {
 	switch {
 	case c.listed > 0, h.weekly, h.id == c.named, !h.asked.Before(c.since):
 		return true
-	case h.isCourse && !c.hasCourse, h.isCourse && h.asked.After(c.dayBegan):
+	case h.isTrend && !c.hasTrend, h.isTrend && h.asked.After(c.dayBegan):
 		return true
 	}
 	return slices.ContainsFunc(h.patients, func(p string) bool { return c.lacksDay[p] })
@@ -131,10 +131,10 @@ func (c *selection) count(e entry) {
 	if e.StoredQuery.ID == c.named {
 		c.listed = max(c.listed, perPage)
 	}
-	if !e.hasCourses() || !e.Asked().Before(c.since) {
+	if !e.hasTrends() || !e.Asked().Before(c.since) {
 		return
 	}
-	c.hasCourse = true
+	c.hasTrend = true
 	if e.windowLength() < wholeDay {
 		return
 	}

@@ -111,33 +111,33 @@ func (d *workspace) findUrgentBefore(window day, who patient) (events []storedEv
 		if !e.urgent || !overlapAny(e.covered[who.Patient], unseen) {
 			continue
 		}
-		course, err := d.loadCourse(e, who.Patient)
+		trend, err := d.loadTrend(e, who.Patient)
 		if err != nil {
 			d.node.Log.Warn("cannot read a stored result", "err", err)
 			continue
 		}
-		other := patientOf(course, who.Person, window.read[who.Patient], e.begin(), e.end())
+		other := patientOf(trend, who.Person, window.read[who.Patient], e.begin(), e.end())
 		for _, v := range other.urgentWithin(hour) {
 			events = append(events, storedEvent{v, other.isDangerous(v.Event), e.ID, &other.Holter})
 		}
-		for _, f := range course.FiveMinutes {
+		for _, f := range trend.FiveMinutes {
 			unseen = subtract(unseen, span{f.From.Unix(), f.From.Add(epoch).Unix()})
 		}
 	}
 	return distinctByUrgency(events)
 }
 
-// loadCourse returns a patient's course in a stored result.
-func (d *workspace) loadCourse(e entry, patient string) (stat.PatientCourse, error) {
+// loadTrend returns a patient's trend in a stored result.
+func (d *workspace) loadTrend(e entry, patient string) (stat.PatientTrend, error) {
 	whole, err := d.results.whole(d.querier, e.StoredQuery)
 	if err != nil {
-		return stat.PatientCourse{}, err
+		return stat.PatientTrend{}, err
 	}
-	i := slices.IndexFunc(whole.Courses, func(c report.Course) bool { return c.Summary.Patient == patient })
+	i := slices.IndexFunc(whole.Trends, func(c report.Trend) bool { return c.Summary.Patient == patient })
 	if i < 0 {
-		return stat.PatientCourse{}, fmt.Errorf("the stored result %s has changed", e.ID[:16])
+		return stat.PatientTrend{}, fmt.Errorf("the stored result %s has changed", e.ID[:16])
 	}
-	return whole.Courses[i].Unpack(), nil
+	return whole.Trends[i].Unpack(), nil
 }
 
 // urgentWithin returns the patient's urgent episodes that overlap a period and are not dismissed.

@@ -8,11 +8,11 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/synth"
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/days"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 // night is a dashboard whose results are parts of one patient's day up to eight o'clock.
@@ -39,10 +39,10 @@ func (n night) keep(from time.Time, length time.Duration) string {
 			}
 		}
 		if length <= time.Hour || !at.Equal(f.From.Add(time.Minute)) {
-			c.ECG = append(c.ECG, courses.ECG(at, synth.Sinus, 70, 0))
+			c.ECG = append(c.ECG, trends.ECG(at, synth.Sinus, 70, 0))
 		}
 	}
-	id, err := courses.KeepWindow(n.s.workspace.querier.Dir, time.Now(), from, from.Add(length), []stat.PatientCourse{c})
+	id, err := trends.KeepWindow(n.s.workspace.querier.Dir, time.Now(), from, from.Add(length), []stat.PatientTrend{c})
 	must.OK(n.T, err)
 	return id
 }

@@ -19,7 +19,7 @@ import (
 // With the field "at" or "time" the result opens on the nearest strip, and with "around" on its finding.
 func (s *server) queryMoment(w http.ResponseWriter, r *http.Request) {
 	patient := r.PathValue("patient")
-	t := &task{Title: "ECG of " + patient, Statistic: stat.Course, Asked: time.Now(), patient: patient}
+	t := &task{Title: "ECG of " + patient, Statistic: stat.Trend, Asked: time.Now(), patient: patient}
 	if why := s.queueMoment(r, t); why != nil {
 		t.State, t.Why = failed, why
 		s.renderECGQuery(w, r, http.StatusUnprocessableEntity, *t)
@@ -49,7 +49,7 @@ func (s *server) queueMoment(r *http.Request, t *task) *explain.Text {
 	} else {
 		t.Title += " from " + web.FormatDayTime(from, now)
 	}
-	request := querier.Request{Spec: stat.Spec{Statistic: stat.Course, Signal: stat.RR, ECG: true}, Patients: []string{t.patient},
+	request := querier.Request{Spec: stat.Spec{Statistic: stat.Trend, Signal: stat.RR, ECG: true}, Patients: []string{t.patient},
 		From: from, To: from.Add(min(time.Hour, newest.Sub(from))), MinCohort: 1, Timeout: querier.TrendTimeout(time.Hour)}
 	t.get = func(ctx context.Context) (*querier.Result, error) {
 		return s.workspace.runQuery(ctx, s.workspace.querier, request)

@@ -10,9 +10,9 @@ import (
 
 	"statnet/ecg/synth"
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 func TestTheECGOfAMomentIsQueriedForItsWholeHour(t *testing.T) {
@@ -49,10 +49,10 @@ func TestThePageOpensOnTheNearestStrip(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		w := newAnsweringWard(t, trendRule("course ecg", "p-0001"))
 		seven := eightOClock.Add(-time.Hour)
-		id := keepDay(t, w.s, eightOClock, func(to time.Time) []stat.PatientCourse {
-			c := w.course("p-0001", to.Add(-24*time.Hour), to)
-			c.ECG = []stat.ECG{courses.ECG(seven, synth.Sinus, 70, 0), courses.ECG(seven.Add(5*time.Minute), synth.Sinus, 70, 0)}
-			return []stat.PatientCourse{c}
+		id := keepDay(t, w.s, eightOClock, func(to time.Time) []stat.PatientTrend {
+			c := w.trend("p-0001", to.Add(-24*time.Hour), to)
+			c.ECG = []stat.ECG{trends.ECG(seven, synth.Sinus, 70, 0), trends.ECG(seven.Add(5*time.Minute), synth.Sinus, 70, 0)}
+			return []stat.PatientTrend{c}
 		})
 		open := regexp.MustCompile(`(?s)class="pane open.*?</h3>`)
 		for after, want := range map[time.Duration][2]string{

@@ -14,10 +14,10 @@ import (
 func TestPagesSayWhereEarlierDataIs(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
-		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
+		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
 			d := days.New(to.Add(-24*time.Hour), true)
 			clear(d.Epoch[:6*12])
-			all := []stat.PatientCourse{d.Course("p-0001"), {Patient: "p-0002", Gateway: "gw-1", Missing: "no_data"}}
+			all := []stat.PatientTrend{d.Trend("p-0001"), {Patient: "p-0002", Gateway: "gw-1", Missing: "no_data"}}
 			all[0].AddElsewhere(stat.Elsewhere{Gateway: "gw-2", From: d.From, To: d.From.Add(6 * time.Hour), BeganEarlier: true})
 			all[1].AddElsewhere(stat.Elsewhere{Gateway: "gw-3", From: d.From, To: to, BeganEarlier: true})
 			return all

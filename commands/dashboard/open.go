@@ -83,7 +83,7 @@ func (l *launcher) beginClick() (end func(), isSecond bool) {
 }
 
 // open prefers a node that the user has named, then a doctor's own, then the desk. An operator's comes last, because
-// staff must not admit a resident to a trial ward in their home folder.
+// staff must not admit a patient to a trial ward in their home folder.
 func (l *launcher) open(ctx context.Context, endClick func()) error {
 	globals, err := cli.GlobalsFrom(l.flags)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"

@@ -15,7 +15,7 @@ import (
 // A patient's row and report come from one result, which may lack time that others have. This file
 // finds the events that would stay hidden in those, so that no query takes one off the page Today.
 
-// rowEvent is an event of a row's course that needs a look.
+// rowEvent is an event of a row's trend that needs a look.
 type rowEvent struct {
 	stat.Event
 	verdict        string
@@ -71,9 +71,9 @@ func (o otherResult) Advice() string {
 	return joinSentences(o.row.open.Advice)
 }
 
-// finding returns what [report.CourseFinding.Compare] needs of the events.
-func (o otherResult) finding() report.CourseFinding {
-	f := report.CourseFinding{Events: []stat.Event{o.events[0].Event}}
+// finding returns what [report.TrendFinding.Compare] needs of the events.
+func (o otherResult) finding() report.TrendFinding {
+	f := report.TrendFinding{Events: []stat.Event{o.events[0].Event}}
 	if end := o.row.open.Ended; end != nil && slices.ContainsFunc(o.events, func(e rowEvent) bool { return e.Event == *end }) {
 		f.Ended = end
 	}
@@ -83,12 +83,12 @@ func (o otherResult) finding() report.CourseFinding {
 func (o otherResult) compare(p otherResult) int { return o.finding().Compare(p.finding()) }
 
 // urgentEvents holds the events of those patients of a result who have an urgent one, or a heartbeat or a signal
-// that has ended. A value is nil if the course cannot be unpacked.
+// that has ended. A value is nil if the trend cannot be unpacked.
 type urgentEvents map[string][]stat.Event
 
-func urgentEventsOf(courses report.Courses, window time.Duration) urgentEvents {
+func urgentEventsOf(trends report.Trends, window time.Duration) urgentEvents {
 	out := urgentEvents{}
-	for _, c := range courses {
+	for _, c := range trends {
 		if e := c.Finding.Leading(); c.Finding.Ended == nil && (e == nil || !e.Urgent()) {
 			continue
 		}
@@ -193,7 +193,7 @@ func (l rowLoader) findOthers(r *row, period span) (ok bool) {
 	ok = true
 	s := search{*r, period, r.timeLacking(period), slices.Clone(r.events)}
 	for i, e := range l.entries {
-		if e.ID == r.day.ID || !e.hasCourses() || !s.mayAdd(e, l.urgentEvents(&l.entries[i])) {
+		if e.ID == r.day.ID || !e.hasTrends() || !s.mayAdd(e, l.urgentEvents(&l.entries[i])) {
 			continue
 		}
 		other, err := l.load(&l.entries[i], r.Patient)

@@ -11,10 +11,10 @@ import (
 	"statnet/ecg/synth"
 	"statnet/roles/querier/report/names"
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/days"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 func wantAll(t *testing.T, page string, texts ...string) {
@@ -29,9 +29,9 @@ func wantAll(t *testing.T, page string, texts ...string) {
 func TestAShorterTrendAddsItsUrgentFindingsToTheDay(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001", "p-0002")
-		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
+		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
 			quiet := days.New(to.Add(-24*time.Hour), true)
-			return []stat.PatientCourse{quiet.Course("p-0001"), quiet.Course("p-0002")}
+			return []stat.PatientTrend{quiet.Trend("p-0001"), quiet.Trend("p-0002")}
 		})
 		time.Sleep(3 * time.Hour)
 		to := time.Now().Truncate(5 * time.Minute)
@@ -39,7 +39,7 @@ func TestAShorterTrendAddsItsUrgentFindingsToTheDay(t *testing.T) {
 		still, fast := days.New(from, true), days.New(from, true)
 		still.AddEvent(event.Asystole, 10*time.Minute, 12*time.Second, 0)
 		fast.AddEvent(event.Tachycardia, 10*time.Minute, 10*time.Minute, 125)
-		hour, err := courses.KeepWindow(s.workspace.querier.Dir, to, from, to, []stat.PatientCourse{still.Window("p-0001", from, to), fast.Window("p-0002", from, to)})
+		hour, err := trends.KeepWindow(s.workspace.querier.Dir, to, from, to, []stat.PatientTrend{still.Window("p-0001", from, to), fast.Window("p-0002", from, to)})
 		must.OK(t, err)
 
 		page := b.page("/")
@@ -48,8 +48,8 @@ func TestAShorterTrendAddsItsUrgentFindingsToTheDay(t *testing.T) {
 		must.Lacks(t, page, "Tachycardia")
 
 		time.Sleep(5 * time.Minute)
-		keepDay(t, s, time.Now(), func(time.Time) []stat.PatientCourse {
-			return []stat.PatientCourse{days.New(to.Add(-24*time.Hour), true).Course("p-0001"), days.New(to.Add(-24*time.Hour), true).Course("p-0002")}
+		keepDay(t, s, time.Now(), func(time.Time) []stat.PatientTrend {
+			return []stat.PatientTrend{days.New(to.Add(-24*time.Hour), true).Trend("p-0001"), days.New(to.Add(-24*time.Hour), true).Trend("p-0002")}
 		})
 		b.shows("/", "Asystole, 12 s at Tue 10:10") // only a verdict takes it away
 	})
@@ -60,17 +60,17 @@ func keepPeriod(t *testing.T, s *server, from, to time.Duration, patients string
 	t.Helper()
 	time.Sleep(time.Second) // stored queries are ordered by their time
 	begin, end := eightOClock.Add(from), eightOClock.Add(to)
-	var all []stat.PatientCourse
+	var all []stat.PatientTrend
 	for p := range strings.FieldsSeq(patients) {
 		d := dayWith(end, episodes...)
 		for _, e := range d.Epoch {
 			e.ECG.Scope = event.WholeECG
 		}
 		c := d.Window(p, begin, end)
-		c.ECG = []stat.ECG{courses.ECG(begin, synth.Sinus, 70, 0)}
+		c.ECG = []stat.ECG{trends.ECG(begin, synth.Sinus, 70, 0)}
 		all, episodes = append(all, c), nil
 	}
-	id, err := courses.KeepWindow(s.workspace.querier.Dir, time.Now(), begin, end, all)
+	id, err := trends.KeepWindow(s.workspace.querier.Dir, time.Now(), begin, end, all)
 	must.OK(t, err)
 	return id
 }
@@ -217,7 +217,7 @@ func TestPatternsAreReviewedLikeEvents(t *testing.T) {
 		d.SetRate(120, 122, 43)
 		d.SetVentricular(0, 288, 40)
 		d.SetVentricular(200, 201, 350)
-		keepDay(t, s, time.Now(), func(time.Time) []stat.PatientCourse { return []stat.PatientCourse{d.Course("p-0001")} })
+		keepDay(t, s, time.Now(), func(time.Time) []stat.PatientTrend { return []stat.PatientTrend{d.Trend("p-0001")} })
 		for _, next := range [][2]string{{"slow", "Bradycardia"}, {"ventricular_rhythm", "Mostly ventricular"}, {"slow_rate", "Slow rate"}, {"ventricular_burden", "Frequent ventricular"}} {
 			page := b.page("/")
 			compare(t, listed(page), "p-0001: "+next[1]+".*")
@@ -236,7 +236,7 @@ func TestAReportThatAnotherResultLeadsHasItsStrip(t *testing.T) {
 		t.Run(statistics, func(t *testing.T) {
 			testkit.At(t, eightOClock, func(t *testing.T) {
 				w := newAnsweringWard(t, trendRule(statistics, "p-0002"))
-				keepDay(t, w.s, time.Now().AddDate(0, 0, -2), func(to time.Time) []stat.PatientCourse { return courses.Ward(to)[1:2] })
+				keepDay(t, w.s, time.Now().AddDate(0, 0, -2), func(to time.Time) []stat.PatientTrend { return trends.Ward(to)[1:2] })
 				w.query("24h")
 				must.ContainsIf(t, w.page("/patients/p-0002"), `<div class="thumb">`, hasStrip)
 			})

@@ -23,7 +23,7 @@ type failedQuery struct {
 // include the queries that were never sent.
 func findFailures(entries []entry, tasks []task) (out []failedQuery) {
 	for _, e := range entries {
-		if !e.isCourse() || e.hasCourses() {
+		if !e.isTrend() || e.hasTrends() {
 			continue
 		}
 		why := explain.Text{What: e.Answer() + "; see Results"}
@@ -35,7 +35,7 @@ func findFailures(entries []entry, tasks []task) (out []failedQuery) {
 		}
 	}
 	for _, t := range tasks {
-		if t.Statistic == stat.Course && t.Why != nil {
+		if t.Statistic == stat.Trend && t.Why != nil {
 			out = append(out, failedQuery{t.failed, t.window, t.Asked, describeFailure(*t.Why)})
 		}
 	}

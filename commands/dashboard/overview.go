@@ -36,7 +36,7 @@ func overviewOf(d *day) overview {
 // loadToday returns the list of the page Today: every patient whose trend the querier may see, from her
 // newest day. Its day is nil if no result has any of them.
 func (d *workspace) loadToday(entries []entry, patients []string) (o overview, err error) {
-	if last := newestDay(entries, entry.hasCourses); len(patients) == 0 && last != nil {
+	if last := newestDay(entries, entry.hasTrends); len(patients) == 0 && last != nil {
 		patients = last.included() // the last day stays readable without any right
 	}
 	from := findSources(entries, patients)
@@ -139,7 +139,7 @@ func (o *overview) add(r row, window span) {
 	case r.day.window() == window:
 		o.day = cmp.Or(o.day, r.day)
 	default:
-		r.OwnWindow, r.OwnAxis = r.day.Window(), chart.Course{From: r.day.From(), To: r.day.To()}.RowAxis()
+		r.OwnWindow, r.OwnAxis = r.day.Window(), chart.Trend{From: r.day.From(), To: r.day.To()}.RowAxis()
 	}
 	o.Rows = append(o.Rows, r)
 	if r.day == nil {

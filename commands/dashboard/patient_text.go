@@ -133,7 +133,7 @@ func (p patient) Text() string {
 		out = append(out, p.Standing.Doubt)
 	}
 	if p.group() == lookFirst {
-		if report.GapsMayExplainSlowRate(p.PatientCourse, p.To.Sub(p.From)) {
+		if report.GapsMayExplainSlowRate(p.PatientTrend, p.To.Sub(p.From)) {
 			out = append(out, report.GapsMayLowerRate)
 		}
 		return joinSentences(append(out, p.Background(), p.Open.Doubt, p.Finding.Absences, p.Finding.Elsewhere)...)
@@ -169,8 +169,8 @@ func (p patient) otherAbsences() string {
 
 // notRead describes the time that was not read, unless it is too short to hide a pause.
 func (p patient) notRead() string {
-	unread := time.Duration(withArtefacts(p.PatientCourse, p.Dismissed).UnreadSeconds) * time.Second
-	if unread < event.PauseOver && !report.GapsMayExplainSlowRate(p.PatientCourse, p.To.Sub(p.From)) {
+	unread := time.Duration(withArtefacts(p.PatientTrend, p.Dismissed).UnreadSeconds) * time.Second
+	if unread < event.PauseOver && !report.GapsMayExplainSlowRate(p.PatientTrend, p.To.Sub(p.From)) {
 		return ""
 	}
 	return p.Standing.NotRead
@@ -191,7 +191,7 @@ func describeMoves(stays []record.Stay, clock func(time.Time) string) string {
 	return "Moved " + strings.Join(moves, ", and ") + ". A move leaves a few minutes without signal."
 }
 
-// missingReasons words why a patient has no data, by [stat.PatientCourse.Missing].
+// missingReasons words why a patient has no data, by [stat.PatientTrend.Missing].
 var missingReasons = map[string]explanation{
 	"no_answer":          {"Gateway %s did not answer", "Check the Ward page and repeat the query."},
 	"no_data":            {"Nothing was recorded", "Check on the Ward page that the patch is worn and connected."},

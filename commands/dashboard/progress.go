@@ -113,7 +113,7 @@ func (t task) Steps() []step {
 		steps[2].Text = "Disclosure control decides which data must be suppressed."
 	}
 	done := map[querier.Stage]int{querier.Registered: 1, querier.Answering: 1, querier.Replanning: 2, querier.Decrypting: 3, querier.Closed: 4}[p.Stage]
-	if t.Statistic == stat.Course { // a course is not aggregated
+	if t.Statistic == stat.Trend { // a trend is not aggregated
 		steps[1] = step{Title: "Gateways encrypt", Text: "Each gateway encrypts its patients’ trends for you alone."}
 		steps = slices.Delete(steps, 3, 4)
 		done = min(done, 3)

@@ -97,7 +97,7 @@ func (s *server) storeEdits(w http.ResponseWriter, r *http.Request, edits []edit
 		return false
 	}
 	d := rows[i].day
-	who, isOutdated := d.unpack(rows[i].Course), false
+	who, isOutdated := d.unpack(rows[i].Trend), false
 	for i, e := range edits {
 		what, ok := who.findSubject(e.finding, e.key)
 		_, fits := cleanNote(*cmp.Or(e.note, new("")))

@@ -14,9 +14,9 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/synth"
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 // openPage is a page in a browser without scripts, which sends forms by the rules of HTML.
@@ -241,12 +241,12 @@ func TestTheTimeThatWasAskedForStaysOnThePage(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		w := newAnsweringWard(t, trendRule("course ecg", "p-0001"))
 		seven := eightOClock.Add(-time.Hour)
-		id := keepDay(t, w.s, eightOClock, func(to time.Time) []stat.PatientCourse {
-			c := dayWith(to, episode{event.Pause, -2 * time.Hour, 6 * time.Second, 0}).Course("p-0001")
+		id := keepDay(t, w.s, eightOClock, func(to time.Time) []stat.PatientTrend {
+			c := dayWith(to, episode{event.Pause, -2 * time.Hour, 6 * time.Second, 0}).Trend("p-0001")
 			for i := range time.Duration(6) {
-				c.ECG = append(c.ECG, courses.ECG(seven.Add(i*5*time.Minute), synth.Sinus, 70, 0))
+				c.ECG = append(c.ECG, trends.ECG(seven.Add(i*5*time.Minute), synth.Sinus, 70, 0))
 			}
-			return []stat.PatientCourse{c}
+			return []stat.PatientTrend{c}
 		})
 		page := w.openPage(task{ID: id, patient: "p-0001", moment: seven.Add(22 * time.Minute)}.Address())
 		page = page.write(longPause, "she fell").click(longPause, "Save note")
@@ -284,7 +284,7 @@ func withHoursOfAnEpisode(t *testing.T, test func(t *testing.T, b *browser, day,
 		long := episode{event.Bradycardia, -7 * time.Hour, 6 * time.Hour, 35}
 		hour := func(ago time.Duration) string {
 			from, to := eightOClock.Add(-ago-time.Hour), eightOClock.Add(-ago)
-			id, err := courses.KeepWindow(s.workspace.querier.Dir, to, from, to, []stat.PatientCourse{dayWith(eightOClock, long).Window("p-0001", from, to)})
+			id, err := trends.KeepWindow(s.workspace.querier.Dir, to, from, to, []stat.PatientTrend{dayWith(eightOClock, long).Window("p-0001", from, to)})
 			must.OK(t, err)
 			return first + "?of=" + id
 		}

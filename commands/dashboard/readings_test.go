@@ -11,22 +11,22 @@ import (
 	"statnet/ecg/event"
 	"statnet/roles/querier/report/names"
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/days"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 // TestDangerousFindingsStayUp checks that names.csv and "not so" demote only the other findings.
 func TestDangerousFindingsStayUp(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
-		keepDay(t, s, time.Now(), courses.Holter)
+		keepDay(t, s, time.Now(), trends.Holter)
 		dangerous := []string{"p-0006: Suspected ventricular fibrillation or flutter for 8 min from 02:01", "p-0007: Asystole, 15 s at Mon 21:59", "p-0005: Sustained .*"}
 		compare(t, listed(b.page("/"))[:8], append(dangerous, "p-0004: Pause, 4.2 s .*", "p-0003: Tachycardia, 165/min .*", "p-0008: Non-sustained VT.*",
 			"p-0009: No signal since 02:00", "p-0002: Irregular .*")...)
 		table := "patient,known\n"
-		for _, c := range courses.Holter(time.Now()) {
+		for _, c := range trends.Holter(time.Now()) {
 			table += c.Patient + ",AF\n"
 			for _, f := range patientOf(c, names.Person{}, nil, time.Now().Add(-24*time.Hour), time.Now()).Found {
 				if code, text := b.post("/patients/"+c.Patient+"/read", url.Values{"finding": {findingKey(f.Topic)}, "verdict": {"not so"}}); code != http.StatusSeeOther {
@@ -49,7 +49,7 @@ func TestARemarkHidesNothing(t *testing.T) {
 		day, known string
 		want       int
 	}{{"af", "AF", nothingNew}, {"af", "AF ruled out", lookFirst}, {"af", "suspected AF", lookFirst}, {"af", "Defibrillator", lookFirst}, {"flutter", "AF", lookFirst}} {
-		p := patientOf(courses.Case(tt.day, "p-1", eightOClock), names.Person{Known: tt.known}, nil, eightOClock.Add(-24*time.Hour), eightOClock)
+		p := patientOf(trends.Case(tt.day, "p-1", eightOClock), names.Person{Known: tt.known}, nil, eightOClock.Add(-24*time.Hour), eightOClock)
 		if p.group() != tt.want || !strings.Contains(p.Text(), tt.known) {
 			t.Errorf("%s with %q is in group %d, want %d; its text is %q", tt.day, tt.known, p.group(), tt.want, p.Text())
 		}
@@ -61,14 +61,14 @@ func TestARemarkHidesNothing(t *testing.T) {
 func TestANewEventShowsAgain(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
-		pauses := func(hoursLater time.Duration) func(time.Time) []stat.PatientCourse {
-			return func(to time.Time) []stat.PatientCourse {
+		pauses := func(hoursLater time.Duration) func(time.Time) []stat.PatientTrend {
+			return func(to time.Time) []stat.PatientTrend {
 				d := days.New(to.Add(-24*time.Hour), true)
 				d.AddEvent(event.Pause, (12-hoursLater)*time.Hour, 6*time.Second, 0)
 				if hoursLater > 0 {
 					d.AddEvent(event.Pause, 23*time.Hour+30*time.Minute, 4*time.Second, 0)
 				}
-				return []stat.PatientCourse{d.Course("p-0001")}
+				return []stat.PatientTrend{d.Trend("p-0001")}
 			}
 		}
 		seen := keepDay(t, s, time.Now(), pauses(0))
@@ -93,7 +93,7 @@ func TestANewEventShowsAgain(t *testing.T) {
 func TestNotes(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
-		id := keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse { return []stat.PatientCourse{courses.Case("af", "p-0001", to)} })
+		id := keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend { return []stat.PatientTrend{trends.Case("af", "p-0001", to)} })
 		post := func(form url.Values, wantCode int, wantNote, wantHeading string) {
 			t.Helper()
 			form.Set("finding", "irregular")

@@ -15,7 +15,7 @@ import (
 
 func TestOnePauseDoesNotExplainHoursOfNoise(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
-		c := dayWith(eightOClock, episode{event.Pause, -time.Hour, 4 * time.Second, 0}).Course("p-0001")
+		c := dayWith(eightOClock, episode{event.Pause, -time.Hour, 4 * time.Second, 0}).Trend("p-0001")
 		c.RejectedBeats = c.Beats * 45 / 100
 		for i := range 140 {
 			c.FiveMinutes[i].Analysable = false
@@ -30,10 +30,10 @@ func TestOnePauseDoesNotExplainHoursOfNoise(t *testing.T) {
 func TestADischargedRowKeepsTheEndOfTheSignal(t *testing.T) {
 	testkit.At(t, ledgerHour(50), func(t *testing.T) {
 		w := wardAfterDischarge(t, 46, "p-0001", "p-0004")
-		keepDay(t, w.s, ledgerHour(46), func(to time.Time) []stat.PatientCourse {
+		keepDay(t, w.s, ledgerHour(46), func(to time.Time) []stat.PatientTrend {
 			d := dayWith(to, episode{vt, to.Sub(eightOClock) - 250*time.Minute, time.Minute, 180}, episode{event.Asystole, to.Sub(eightOClock) - 6*time.Hour, 15 * time.Second, 0})
 			clear(d.Epoch[days.Epochs-48:])
-			return []stat.PatientCourse{d.Course("p-0001")}
+			return []stat.PatientTrend{d.Trend("p-0001")}
 		})
 		wantAll(t, w.page("/"), "Asystole", "180/min", "signal since")
 	})
@@ -42,10 +42,10 @@ func TestADischargedRowKeepsTheEndOfTheSignal(t *testing.T) {
 func TestADischargedRowKeepsItsDoubtAfterAReading(t *testing.T) {
 	testkit.At(t, ledgerHour(50), func(t *testing.T) {
 		w := wardAfterDischarge(t, 46, "p-0001", "p-0004")
-		id := keepDay(t, w.s, ledgerHour(46), func(to time.Time) []stat.PatientCourse {
+		id := keepDay(t, w.s, ledgerHour(46), func(to time.Time) []stat.PatientTrend {
 			d := dayWith(to, episode{event.Pause, to.Sub(eightOClock) - time.Hour, 4 * time.Second, 0})
 			clear(d.Epoch[:220])
-			return []stat.PatientCourse{d.Course("p-0001")}
+			return []stat.PatientTrend{d.Trend("p-0001")}
 		})
 		w.post(first+"/read?of="+id, url.Values{"finding": {"pauses"}, "verdict": {confirmed}})
 		wantAll(t, w.page("/"), "Pause, 4", "of 24")
@@ -54,7 +54,7 @@ func TestADischargedRowKeepsItsDoubtAfterAReading(t *testing.T) {
 
 func TestUnreviewedAFIsNotConfirmed(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
-		c := dayWith(eightOClock, episode{event.Pause, -time.Hour, 4 * time.Second, 0}).Course("p-0001")
+		c := dayWith(eightOClock, episode{event.Pause, -time.Hour, 4 * time.Second, 0}).Trend("p-0001")
 		from := eightOClock.Add(-5 * time.Hour)
 		c.Events = append(c.Events, stat.Event{Kind: event.AtrialFibrillation, From: from, To: from.Add(time.Hour), HeartRate: 100, Source: c.Events[0].Source})
 		b, _ := showing(t, c)

@@ -15,15 +15,15 @@ import (
 	"statnet/roles/querier/outcome"
 	"statnet/roles/querier/report"
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 // keepReceipt stores a result whose receipt has no proofs, and returns the path of its download.
 func keepReceipt(t *testing.T, s *server) string {
-	id := keepDay(t, s, time.Now(), courses.Ward)
+	id := keepDay(t, s, time.Now(), trends.Ward)
 	digest, err := querier.ParseID(id)
 	must.OK(t, err)
 	testkit.Write(t, s.workspace.querier.ReceiptOf(digest), "as stored")

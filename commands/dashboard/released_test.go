@@ -31,20 +31,20 @@ func TestReleasedFilesOpen(t *testing.T) {
 	}
 }
 
-// TestReleasedCourseOpens shows the result that fa279e18 stored, with its reading, its strips and its report.
-func TestReleasedCourseOpens(t *testing.T) {
+// TestReleasedTrendOpens shows the result that fa279e18 stored, with its reading, its strips and its report.
+func TestReleasedTrendOpens(t *testing.T) {
 	s, b := entered(t, "dr-a")
 	s.workspace.querier.Dir = filepath.Join(released.Unpack(t, "../../testdata/released-fa279e18.tar.gz"), "dr-a/data")
 	s.workspace.readings.path = filepath.Join(s.workspace.querier.Dir, "queries/read.json")
 	entries, err := s.workspace.listEntries(0, "")
-	course := newestDay(entries, entry.hasCourses)
-	if err != nil || course == nil {
-		t.Fatalf("no course among %d results: %v", len(entries), err)
+	trend := newestDay(entries, entry.hasTrends)
+	if err != nil || trend == nil {
+		t.Fatalf("no trend among %d results: %v", len(entries), err)
 	}
 	for path, wants := range map[string][]string{
-		"/":                                      {"Synthetic Patient Two", "Pause, ", "onfirmed, "},
-		"/patients/p-0002":                       {`value="" aria-pressed="true">confirmed`, `class="trace"`, "From five-minute means"},
-		"/answers/" + course.ID + "/report.html": {"Pause, ", `class="trace"`, "From five-minute means"},
+		"/":                                     {"Synthetic Patient Two", "Pause, ", "onfirmed, "},
+		"/patients/p-0002":                      {`value="" aria-pressed="true">confirmed`, `class="trace"`, "From five-minute means"},
+		"/answers/" + trend.ID + "/report.html": {"Pause, ", `class="trace"`, "From five-minute means"},
 	} {
 		text := b.page(path)
 		for _, want := range wants {

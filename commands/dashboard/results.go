@@ -62,7 +62,7 @@ func (c *results) summary(q *querier.Querier, k querier.StoredQuery) (*summary, 
 		return c.summaries[k.ID], err
 	}
 	r, err := c.load(q, k, outcome.Load)
-	if err == nil && r.Courses != nil { // the list begins with the newest, which Today needs next
+	if err == nil && r.Trends != nil { // the list begins with the newest, which Today needs next
 		c.open = append(c.open, r)
 	}
 	return c.summaries[k.ID], err
@@ -76,7 +76,7 @@ func (c *results) whole(q *querier.Querier, k querier.StoredQuery) (r *openResul
 	if r = c.takeOpen(k.ID); r == nil {
 		r, err = c.load(q, k, outcome.Load)
 	}
-	if err == nil && r.Courses != nil {
+	if err == nil && r.Trends != nil {
 		c.open = append([]*openResult{r}, c.open[:min(len(c.open), c.room()-1)]...)
 	}
 	return r, err
@@ -127,10 +127,10 @@ func (c *results) load(q *querier.Querier, k querier.StoredQuery, decode func(*q
 	if c.summaries == nil {
 		c.summaries = map[record.Hash]*summary{}
 	}
-	courses := s.Courses.Summaries()
-	events := urgentEventsOf(s.Courses, entry{StoredQuery: k}.windowLength())
-	c.summaries[k.ID] = &summary{From: s.From, To: s.To, Why: s.Why, Page: listedPage(s), af: afOf(courses), leading: leadingEventsOf(s.Courses),
-		covered: coverageOf(courses, entry{StoredQuery: k}.window()), urgent: len(events) > 0, events: events, headline: headlineOf(s.Courses), file: file, damage: err}
+	trends := s.Trends.Summaries()
+	events := urgentEventsOf(s.Trends, entry{StoredQuery: k}.windowLength())
+	c.summaries[k.ID] = &summary{From: s.From, To: s.To, Why: s.Why, Page: listedPage(s), af: afOf(trends), leading: leadingEventsOf(s.Trends),
+		covered: coverageOf(trends, entry{StoredQuery: k}.window()), urgent: len(events) > 0, events: events, headline: headlineOf(s.Trends), file: file, damage: err}
 	return &openResult{Stored: s, id: k.ID}, err
 }
 
@@ -166,29 +166,29 @@ func listedPage(s outcome.Stored) *report.Page {
 		return nil
 	}
 	out := &report.Page{Whom: p.Whom, Partial: p.Partial, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures, Table: p.Table, Caution: p.Caution, IsOfStudy: p.IsOfStudy}
-	if s.Courses == nil {
+	if s.Trends == nil {
 		return out
 	}
 	look := 0
-	for _, c := range s.Courses {
+	for _, c := range s.Trends {
 		if c.Finding.Look {
 			look++
 		}
 	}
-	out.Whom, out.Finding, out.Table = cli.Count(len(s.Courses), "patient"), nil, report.Table{}
-	out.Figures = []report.Figure{{Name: "Patients with a finding", Value: fmt.Sprint(look), Unit: fmt.Sprintf("of %d", len(s.Courses))}}
+	out.Whom, out.Finding, out.Table = cli.Count(len(s.Trends), "patient"), nil, report.Table{}
+	out.Figures = []report.Figure{{Name: "Patients with a finding", Value: fmt.Sprint(look), Unit: fmt.Sprintf("of %d", len(s.Trends))}}
 	return out
 }
 
 // headlineOf returns the finding of a result's most urgent trend, without the doctor's readings. It
 // is empty if there is no trend, or nothing was found in each of several.
-func headlineOf(courses report.Courses) report.Finding {
-	if len(courses) == 0 {
+func headlineOf(trends report.Trends) report.Finding {
+	if len(trends) == 0 {
 		return report.Finding{}
 	}
-	first := slices.MinFunc(courses, func(a, b report.Course) int { return a.Finding.Compare(b.Finding) })
+	first := slices.MinFunc(trends, func(a, b report.Trend) int { return a.Finding.Compare(b.Finding) })
 	switch f := first.Finding; {
-	case len(courses) == 1:
+	case len(trends) == 1:
 		return report.Finding{Title: f.Title, Look: f.Look}
 	case f.Look, f.Unjudged:
 		return report.Finding{Title: first.Summary.Patient + ": " + f.Title, Look: f.Look}

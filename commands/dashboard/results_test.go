@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"statnet/roles/querier/report/names"
-	"statnet/test/courses"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 func outcomeFile(s *server, id string) string {
@@ -33,7 +33,7 @@ func (b *browser) mustSay(text string, paths ...string) {
 func TestAResultIsDecodedOnce(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
-		id := keepDay(t, s, time.Now(), courses.Ward)
+		id := keepDay(t, s, time.Now(), trends.Ward)
 		b.page("/answers")
 		file := outcomeFile(s, id)
 		info, err := os.Stat(file)
@@ -72,8 +72,8 @@ func TestOnlyAChangedRowIsDrawnAgain(t *testing.T) {
 func TestADamagedResultIsReportedUntilItIsRestored(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
-		keepDay(t, s, time.Now().Add(-24*time.Hour), courses.Ward)
-		id := keepDay(t, s, time.Now(), courses.Ward)
+		keepDay(t, s, time.Now().Add(-24*time.Hour), trends.Ward)
+		id := keepDay(t, s, time.Now(), trends.Ward)
 		good, whole := b.page("/"), testkit.Read(t, outcomeFile(s, id))
 		testkit.Write(t, outcomeFile(s, id), whole[:len(whole)/2])
 		b.mustSay("answer.json is damaged: it is truncated", "/", "/answers", "/answers/"+id, "/answers/"+id+"/report.csv", "/patients/p-0001?of="+id)
@@ -89,7 +89,7 @@ func TestTheCacheIsBoundedAndForgetsErasedResults(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
 		for i := range spareResults + 3 {
-			b.mustSay("of 10 patients", "/answers/"+keepDay(t, s, time.Now().Add(time.Duration(-i)*time.Hour), courses.Ward))
+			b.mustSay("of 10 patients", "/answers/"+keepDay(t, s, time.Now().Add(time.Duration(-i)*time.Hour), trends.Ward))
 		}
 		must.Equal(t, len(s.workspace.results.open), spareResults+1)
 		must.OK(t, os.RemoveAll(filepath.Join(s.workspace.querier.Dir, "queries")))
@@ -99,11 +99,11 @@ func TestTheCacheIsBoundedAndForgetsErasedResults(t *testing.T) {
 	})
 }
 
-// TestAnOlderResultOpensAfterItWasOnlyListed stores its courses as objects, as earlier releases did.
+// TestAnOlderResultOpensAfterItWasOnlyListed stores its trends as objects, as earlier releases did.
 func TestAnOlderResultOpensAfterItWasOnlyListed(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
-		id := keepDay(t, s, time.Now().Add(-24*time.Hour), courses.Ward)
+		id := keepDay(t, s, time.Now().Add(-24*time.Hour), trends.Ward)
 		list, page := b.page("/answers"), b.page("/answers/"+id)
 		older, err := json.Marshal(s.workspace.results.open[0].Stored)
 		must.OK(t, err)

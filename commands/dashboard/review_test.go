@@ -17,10 +17,10 @@ import (
 	"statnet/internal/disk"
 	"statnet/roles/node"
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/days"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 const (
@@ -49,8 +49,8 @@ func dayWith(to time.Time, episodes ...episode) *days.Day {
 // keepEpisodes stores a result that ends now, in which p-0001 has the episodes.
 func keepEpisodes(t *testing.T, s *server, episodes ...episode) string {
 	t.Helper()
-	return keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
-		return []stat.PatientCourse{dayWith(to, episodes...).Course("p-0001")}
+	return keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
+		return []stat.PatientTrend{dayWith(to, episodes...).Trend("p-0001")}
 	})
 }
 
@@ -108,9 +108,9 @@ func (b *browser) shows(path, pattern string) {
 func TestAnArtefactMovesDownAlone(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
-		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
+		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
 			d := dayWith(to, episode{vf, -time.Hour, 20 * time.Second, 0}, episode{vf, -58 * time.Minute, 8 * time.Second, 0}, episode{vt, -3 * time.Hour, 4 * time.Second, 160})
-			return []stat.PatientCourse{d.Course("p-0001"), courses.Case("block", "p-0002", to), d.Course("p-0003")}
+			return []stat.PatientTrend{d.Trend("p-0001"), trends.Case("block", "p-0002", to), d.Trend("p-0003")}
 		})
 		const long, short = vfName + " or flutter for 20 s", vfName + " or flutter for 8 s"
 		b.read(long, artefact)
@@ -198,10 +198,10 @@ func TestUnlistedEventsAreNotDismissed(t *testing.T) {
 	for _, kind := range []event.Kind{vt, event.Pause} {
 		testkit.At(t, eightOClock, func(t *testing.T) {
 			s, b := treating(t, "p-0001")
-			keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
+			keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
 				d := dayWith(to, episode{kind, -time.Hour, 4 * time.Second, 0})
 				d.Epoch[23*12].ECG.Totals[kind].Count = 3
-				return []stat.PatientCourse{d.Course("p-0001")}
+				return []stat.PatientTrend{d.Trend("p-0001")}
 			})
 			b.read("", artefact)
 			b.shows("/", "1 of 1 patient to review.*it stays up because further events were counted")
@@ -212,8 +212,8 @@ func TestUnlistedEventsAreNotDismissed(t *testing.T) {
 func TestAReadingOfATachycardiaLeavesItsBurst(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
-		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
-			return []stat.PatientCourse{courses.Case("flutter", "p-0001", to)}
+		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
+			return []stat.PatientTrend{trends.Case("flutter", "p-0001", to)}
 		})
 		b.read("Tachycardia, 132/min", confirmed)
 		b.shows("/", "1 of 1 patient to review.*Tachycardia, 165/min.*1 confirmed, 1 not reviewed")
@@ -314,10 +314,10 @@ func TestAMarkOutlastsChanges(t *testing.T) {
 		must.OK(t, err)
 
 		time.Sleep(time.Hour)
-		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
-			c := dayWith(to, e).Course("p-0001")
+		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
+			c := dayWith(to, e).Trend("p-0001")
 			c.Gateway = "gw-2"
-			return []stat.PatientCourse{c}
+			return []stat.PatientTrend{c}
 		})
 		b.shows("/", "Nothing new in 1 patient.*Marked as artefact")
 
@@ -328,8 +328,8 @@ func TestAMarkOutlastsChanges(t *testing.T) {
 		testkit.Write(t, s.workspace.readings.path, whole)
 
 		time.Sleep(time.Hour)
-		keepDay(t, s, time.Now(), func(time.Time) []stat.PatientCourse {
-			return []stat.PatientCourse{{Patient: "p-0001", Gateway: "gw-2", Missing: "erased"}}
+		keepDay(t, s, time.Now(), func(time.Time) []stat.PatientTrend {
+			return []stat.PatientTrend{{Patient: "p-0001", Gateway: "gw-2", Missing: "erased"}}
 		})
 		b.shows(first, "was erased.*dr-a artefact")
 	})

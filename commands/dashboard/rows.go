@@ -15,10 +15,10 @@ import (
 	"statnet/stat"
 )
 
-// row is a patient in the list. It holds her texts and charts, and her course only in compressed form.
+// row is a patient in the list. It holds her texts and charts, and her trend only in compressed form.
 type row struct {
 	names.Person
-	report.Course
+	report.Trend
 	Patient, Title, About         string
 	Head, Advice, Text, Artefacts string
 	Range, Recorded               string // empty if she has no data
@@ -28,10 +28,10 @@ type row struct {
 	Details                       string // the end of the signal and Text, for a patient who has left
 
 	group          int
-	isConfirmed    bool                 // see [patient.hasConfirmed]
-	open, standing report.CourseFinding // the brief forms of those of [patient]
-	events         []rowEvent           // most urgent first
-	history        []reading            // hers, from which the row was drawn
+	isConfirmed    bool                // see [patient.hasConfirmed]
+	open, standing report.TrendFinding // the brief forms of those of [patient]
+	events         []rowEvent          // most urgent first
+	history        []reading           // hers, from which the row was drawn
 
 	// Each page sets these in its own copy.
 	day       *day   // from which the row comes; nil if no result has the patient
@@ -60,12 +60,12 @@ func emptyRow(id string, who names.Person) row {
 // rowHeights holds the height of a row's chart in each group.
 var rowHeights = []float64{lookFirst: 62, unjudged: 40, nothingNew: 34}
 
-// drawRow draws the row of the day's course with index i.
+// drawRow draws the row of the day's trend with index i.
 func (d day) drawRow(i int) row {
-	c := d.Shown.Courses[i]
+	c := d.Shown.Trends[i]
 	p := d.unpack(c)
 	brief := p.forRow()
-	r := row{Person: p.Person, Course: c, Patient: p.Patient, Title: p.Title(), About: p.About(),
+	r := row{Person: p.Person, Trend: c, Patient: p.Patient, Title: p.Title(), About: p.About(),
 		Head: brief.Head(), Advice: p.Advice(), Text: brief.Text(), Artefacts: p.Artefacts(), AFRow: p.AFRow(), IsAFSettled: p.IsAFSettled(),
 		IsGrave: p.isGrave(), isConfirmed: p.hasConfirmed(), group: p.group(), open: p.Open.Brief(), standing: p.Standing.Brief(), history: d.read[p.Patient]}
 	r.Details = joinSentences(p.ending(), p.newBelowPauses(), r.Text)
@@ -112,8 +112,8 @@ func byName(a, b row) int {
 // nextRow returns the row to which "Next" leads from rows[i], or nil: that of the next patient who needs
 // review, or else the one below. A verdict moves a row, so the round follows the order without verdicts.
 func nextRow(rows []row, i int) *row {
-	unread := func(r row) report.CourseFinding {
-		return slices.MinFunc([]report.CourseFinding{r.Finding, r.open}, report.CourseFinding.Compare)
+	unread := func(r row) report.TrendFinding {
+		return slices.MinFunc([]report.TrendFinding{r.Finding, r.open}, report.TrendFinding.Compare)
 	}
 	round := slices.SortedFunc(slices.Values(rows), func(a, b row) int { return cmp.Or(unread(a).Compare(unread(b)), byName(a, b)) })
 	at := indexOfRow(round, rows[i].Patient)
@@ -132,7 +132,7 @@ func nextRow(rows []row, i int) *row {
 type rowCache struct {
 	mu   sync.Mutex
 	date string // on which they were drawn, because their dates omit the current year; guarded by mu
-	rows []row  // in the order of the courses; guarded by mu
+	rows []row  // in the order of the trends; guarded by mu
 }
 
 // current returns a copy of the rows. It draws a row again if the patient's details or her readings have changed.
@@ -140,7 +140,7 @@ func (c *rowCache) current(d day) []row {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if date := time.Now().Format(time.DateOnly); date != c.date {
-		c.date, c.rows = date, make([]row, len(d.Shown.Courses))
+		c.date, c.rows = date, make([]row, len(d.Shown.Trends))
 	}
 	for i, r := range c.rows {
 		if r.Patient == "" || r.Person != d.known.Of(r.Patient) || !reflect.DeepEqual(r.history, d.read[r.Patient]) {

@@ -35,7 +35,7 @@ func isMinor(e stat.Event) bool { return e.Priority() > event.PriorityAF && !e.K
 
 // omitMisfits drops the doubt about beats that do not fit a regular rhythm, and keeps any other.
 func (p *patient) omitMisfits() {
-	c := p.openCourse
+	c := p.openTrend
 	c.RejectedBeats = 0
 	doubt := report.FindingOf(c, p.To.Sub(p.From)).Doubt
 	p.Open.Doubt, p.Standing.Doubt = doubt, doubt
@@ -43,7 +43,7 @@ func (p *patient) omitMisfits() {
 
 // omitMinor drops the mean rate and the minor events.
 func (p *patient) omitMinor() {
-	c := p.openCourse
+	c := p.openTrend
 	c.Events = slices.DeleteFunc(slices.Clone(c.Events), isMinor)
 	rest := report.FindingOf(c, p.To.Sub(p.From))
 	p.Open.Also, p.Finding.ShortSVT = rest.Also, ""

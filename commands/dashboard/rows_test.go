@@ -17,12 +17,12 @@ func TestNextLeadsToThePatientsWhoNeedReview(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001", "p-0002", "p-0003", "p-0004", "p-0005", "p-0006")
 		pause := func(seconds time.Duration) episode { return episode{event.Pause, -time.Hour, seconds * time.Second, 0} }
-		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
-			return []stat.PatientCourse{
-				dayWith(to, episode{vf, -time.Hour, time.Minute, 0}).Course("p-0001"),
-				dayWith(to, pause(9), episode{vt, -2 * time.Hour, 4 * time.Second, 150}).Course("p-0002"),
-				dayWith(to, pause(8)).Course("p-0003"), dayWith(to, pause(7)).Course("p-0004"),
-				dayWith(to).Course("p-0005"), dayWith(to).Course("p-0006"),
+		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
+			return []stat.PatientTrend{
+				dayWith(to, episode{vf, -time.Hour, time.Minute, 0}).Trend("p-0001"),
+				dayWith(to, pause(9), episode{vt, -2 * time.Hour, 4 * time.Second, 150}).Trend("p-0002"),
+				dayWith(to, pause(8)).Trend("p-0003"), dayWith(to, pause(7)).Trend("p-0004"),
+				dayWith(to).Trend("p-0005"), dayWith(to).Trend("p-0006"),
 			}
 		})
 		next := regexp.MustCompile(`Next: (p-\d+)`)

@@ -21,7 +21,7 @@ func grantedPatients(c *config.Cluster, id string) []string {
 	return patients
 }
 
-// wholeDay is the length from which a course counts as a day. Windows shrink to whole epochs, and one day a year has 23 hours.
+// wholeDay is the length from which a trend counts as a day. Windows shrink to whole epochs, and one day a year has 23 hours.
 const wholeDay = 22 * time.Hour
 
 // compareDays orders results by how much of a day they show, and then by how far they reach.
@@ -33,7 +33,7 @@ func compareDays(a, b entry) int {
 // the one that was queried last.
 func newestDay(entries []entry, matches func(entry) bool) (best *entry) {
 	for i, e := range entries {
-		if !e.hasCourses() || !matches(e) {
+		if !e.hasTrends() || !matches(e) {
 			continue
 		}
 		if best == nil || compareDays(e, *best) > 0 {

@@ -24,12 +24,12 @@ import (
 func TestPagesSayWhyTimeIsMissing(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
-		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
+		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
 			from := to.Add(-24 * time.Hour)
 			lost, left := days.New(from, true), days.New(from, true)
 			clear(lost.Epoch[:6*12])
 			clear(left.Epoch[18*12:])
-			all := []stat.PatientCourse{lost.Course("p-0001"), {Patient: "p-0002", Gateway: "gw-3", Missing: "erased"}, left.Course("p-0003")}
+			all := []stat.PatientTrend{lost.Trend("p-0001"), {Patient: "p-0002", Gateway: "gw-3", Missing: "erased"}, left.Trend("p-0003")}
 			all[0].AddAbsence(stat.Absence{Reason: "data_lost", Gateway: "gw-2", From: from, To: from.Add(6 * time.Hour)})
 			all[1].AddAbsence(stat.Absence{Reason: "erased", Gateway: "gw-3", From: from, To: to, Ongoing: true})
 			all[2].AddAbsence(stat.Absence{Reason: stat.NotAdmitted, From: to.Add(-6 * time.Hour), To: to, Ongoing: true})
@@ -85,7 +85,7 @@ func TestOnlyTheListNamesThePatientsOfAWarning(t *testing.T) {
 		shown.Page.Warnings = []report.Message{{Text: "p-0777 has no heartbeats"}}
 		must.OK(t, disk.WriteStream(s.workspace.querier.OutcomeOf(stored[0].ID), shown.Encode))
 		export := fmt.Sprintf("/answers/%x/report.html", stored[0].ID)
-		for path, want := range map[string]int{"/": 2, "/patients/" + shown.Courses[0].Summary.Patient: 0, export: 0} {
+		for path, want := range map[string]int{"/": 2, "/patients/" + shown.Trends[0].Summary.Patient: 0, export: 0} {
 			must.Equal(t, strings.Count(b.page(path), "Test Name (p-0777)"), want)
 		}
 	})

@@ -28,7 +28,7 @@ func (s *server) noECG(d day, who patient) string {
 	return "The access policy does not allow you to see the ECG. Ask " + strings.Join(officers, " or ") + ", who signs the policy."
 }
 
-// mayECG reports whether a rule of the policy lets a querier see the course of a present or former patient with its ECG.
+// mayECG reports whether a rule of the policy lets a querier see the trend of a present or former patient with its ECG.
 func mayECG(c *config.Cluster, id, patient string) bool {
 	isKept := func(f config.FormerPatient) bool { return f.Patient == patient && !f.Expired(time.Now()) }
 	return slices.ContainsFunc(c.Rules(id), func(r config.Rule) bool {
@@ -38,5 +38,5 @@ func mayECG(c *config.Cluster, id, patient string) bool {
 }
 
 func grantsECG(r config.Rule) bool {
-	return fsm.Covers(r, stat.Spec{Statistic: stat.Course, Signal: stat.RR, ECG: true})
+	return fsm.Covers(r, stat.Spec{Statistic: stat.Trend, Signal: stat.RR, ECG: true})
 }

@@ -22,7 +22,7 @@ func (d *workspace) stripSources(source entry, patient string, entries []entry) 
 	}
 	for i, e := range entries {
 		overlaps := e.end().After(source.begin()) && e.begin().Before(source.end())
-		hasHerTrend := e.hasCourses() && len(e.covered[patient]) > 0
+		hasHerTrend := e.hasTrends() && len(e.covered[patient]) > 0
 		if overlaps && hasHerTrend && e.Spec().ECG {
 			out = append(out, &entries[i])
 		}
@@ -49,11 +49,11 @@ func (l rowLoader) keepStrips(r *row) {
 	}
 	slices.SortStableFunc(r.keptStrips, func(a, b stat.ECG) int { return a.From.Compare(b.From) })
 	r.keptStrips = slices.CompactFunc(r.keptStrips, func(a, b stat.ECG) bool { return a.From.Equal(b.From) })
-	r.ECG = r.day.unpack(r.Course, r.keptStrips...).leadingThumbnail(r.day.ID)
+	r.ECG = r.day.unpack(r.Trend, r.keptStrips...).leadingThumbnail(r.day.ID)
 }
 
-// stripsOfSameEvents returns the strips of an older course that show events of a newer one.
-func stripsOfSameEvents(older, newer stat.PatientCourse) (strips []stat.ECG) {
+// stripsOfSameEvents returns the strips of an older trend that show events of a newer one.
+func stripsOfSameEvents(older, newer stat.PatientTrend) (strips []stat.ECG) {
 	for _, e := range newer.Events {
 		isSame := func(seen stat.Event) bool { return isSameEvent(seen, e) }
 		if strip := older.StripOf(e); strip != nil && slices.ContainsFunc(older.Events, isSame) {

@@ -9,17 +9,17 @@ import (
 
 	"statnet/config"
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 // TestUnclearPauses checks that pauses in a disturbed signal rank last and name the possible cause.
 func TestUnclearPauses(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
-		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
-			all := courses.Ward(to)
+		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
+			all := trends.Ward(to)
 			for i := range all[1].Pauses {
 				all[1].Pauses[i].Disturbed = true
 			}
@@ -45,8 +45,8 @@ func TestUnclearPauses(t *testing.T) {
 func TestWhyNoECG(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
-		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
-			all := courses.Ward(to)
+		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
+			all := trends.Ward(to)
 			for i := range all {
 				all[i].ECG = nil
 			}
@@ -73,8 +73,8 @@ func TestWhyNoECG(t *testing.T) {
 		}
 		policy[0].Statistics = append(policy[0].Statistics, "ecg")
 		must.Equal(t, why(), "This query did not ask for the ECG. Query again on the dashboard to see it.")
-		keepDay(t, s, time.Now().Add(time.Hour), func(to time.Time) []stat.PatientCourse {
-			all := courses.Ward(to)
+		keepDay(t, s, time.Now().Add(time.Hour), func(to time.Time) []stat.PatientTrend {
+			all := trends.Ward(to)
 			all[1].ECG = nil
 			return all
 		})
@@ -85,13 +85,13 @@ func TestWhyNoECG(t *testing.T) {
 func TestTodayKeepsTheStripOfTheSameEventWhileItIsGranted(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		w := newAnsweringWard(t, trendRule("course ecg", "p-0001"))
-		c := courses.Case("runs", "p-0001", eightOClock)
+		c := trends.Case("runs", "p-0001", eightOClock)
 		keep := func(later time.Duration) {
-			_, err := courses.Keep(w.s.workspace.querier.Dir, eightOClock.Add(later), eightOClock, []stat.PatientCourse{c})
+			_, err := trends.Keep(w.s.workspace.querier.Dir, eightOClock.Add(later), eightOClock, []stat.PatientTrend{c})
 			must.OK(t, err)
 		}
 		keep(0)
-		must.Equal(t, len(stripsOfSameEvents(c, w.course("p-0001", eightOClock.Add(-24*time.Hour), eightOClock))), 0)
+		must.Equal(t, len(stripsOfSameEvents(c, w.trend("p-0001", eightOClock.Add(-24*time.Hour), eightOClock))), 0)
 		c.ECG = nil
 		keep(time.Second)
 		wantAll(t, w.page("/"), "ECG, grid of 1 s")

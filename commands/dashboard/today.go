@@ -14,9 +14,9 @@ import (
 // todayPage shows a doctor's patients by urgency, on one axis of time.
 type todayPage struct {
 	web.Frame
-	Tasks  []task    // courses that are running or have failed
-	List   *overview // nil before the first course
-	Last   *entry    // a later course that has no result
+	Tasks  []task    // trends that are running or have failed
+	List   *overview // nil before the first trend
+	Last   *entry    // a later trend that has no result
 	Axis   template.HTML
 	Groups []group // only those with patients
 	Named  []row   // the patients that may be queried, while List is nil
@@ -54,7 +54,7 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 	if err != nil {
 		s.log.Warn("cannot read a stored result", "err", err)
 	}
-	if len(patients)+len(list.Departed) == 0 && !slices.ContainsFunc(entries, entry.hasCourses) {
+	if len(patients)+len(list.Departed) == 0 && !slices.ContainsFunc(entries, entry.hasTrends) {
 		return p, false
 	}
 	if list.day != nil {
@@ -67,8 +67,8 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 	files := s.workspace.readNames()
 	known := files.All()
 	p.addTasks(namesInTasks(known, s.workspace.sharedTasks()))
-	concernsToday := func(e entry) bool { return e.isCourse() && !e.isHourOfECG() }
-	if i := slices.IndexFunc(entries, concernsToday); i >= 0 && !entries[i].hasCourses() && len(p.Tasks) == 0 {
+	concernsToday := func(e entry) bool { return e.isTrend() && !e.isHourOfECG() }
+	if i := slices.IndexFunc(entries, concernsToday); i >= 0 && !entries[i].hasTrends() && len(p.Tasks) == 0 {
 		p.Last = &entries[i]
 	}
 	if files.MissesAll(patients) {
@@ -83,7 +83,7 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 	return p, true
 }
 
-// renderDay serves an earlier course.
+// renderDay serves an earlier trend.
 func (s *server) renderDay(w http.ResponseWriter, e entry) {
 	var d *day
 	entries, err := s.workspace.listEntries(0, e.ID)
@@ -101,20 +101,20 @@ func (s *server) renderDay(w http.ResponseWriter, e entry) {
 	s.pages.Render(w, "today", p)
 }
 
-// addTasks adds the unfinished and failed courses, and makes the page refresh while one is open.
+// addTasks adds the unfinished and failed trends, and makes the page refresh while one is open.
 func (p *todayPage) addTasks(tasks []task) {
 	for _, t := range tasks {
-		if t.Statistic == stat.Course && t.State != answered {
+		if t.Statistic == stat.Trend && t.State != answered {
 			p.Tasks = append(p.Tasks, t)
 		}
-		if t.Statistic == stat.Course && t.isPending() {
+		if t.Statistic == stat.Trend && t.isPending() {
 			p.Every, p.Renew = 1, "/"
 		}
 	}
 }
 
 func todayOf(list overview) todayPage {
-	p := todayPage{List: &list, Hatch: chart.Hatch, Axis: chart.Course{From: list.From(), To: list.To()}.RowAxis()}
+	p := todayPage{List: &list, Hatch: chart.Hatch, Axis: chart.Trend{From: list.From(), To: list.To()}.RowAxis()}
 	for g, title := range []string{lookFirst: "Review first", unjudged: "Not assessable", nothingNew: "Nothing new"} {
 		this := group{Title: title, Class: []string{"look", "none", "calm"}[g]}
 		for _, r := range list.Rows {

@@ -31,7 +31,7 @@ func TestOnlyAnEventThatNotifiesOrAMissingHeartbeatIsGrave(t *testing.T) {
 			s, b := treating(t, "p-0001")
 			d := days.New(eightOClock.Add(-24*time.Hour), true)
 			d.AddEvent(tt.kind, 23*time.Hour, tt.length, tt.rate)
-			keepDay(t, s, eightOClock, func(time.Time) []stat.PatientCourse { return []stat.PatientCourse{d.Course("p-0001")} })
+			keepDay(t, s, eightOClock, func(time.Time) []stat.PatientTrend { return []stat.PatientTrend{d.Trend("p-0001")} })
 			wantAll(t, b.page("/"), "1 of 1 patient to review")
 			if got := strings.Contains(b.page("/"), `class="grave"`); got != tt.want {
 				t.Errorf("%v of %v: got grave %t, want %t", tt.kind, tt.length, got, tt.want)
@@ -42,14 +42,14 @@ func TestOnlyAnEventThatNotifiesOrAMissingHeartbeatIsGrave(t *testing.T) {
 
 func TestTodayOmitsUnreadTimeOfUnderThreeSeconds(t *testing.T) {
 	for seconds, want := range map[uint64]bool{2: false, 3: true} {
-		c := days.New(eightOClock.Add(-24*time.Hour), true).Course("p-0001")
+		c := days.New(eightOClock.Add(-24*time.Hour), true).Trend("p-0001")
 		c.UnreadSeconds = seconds
 		must.ContainsIf(t, atRound(c).Text(), "Not read", want)
 	}
 }
 
 func TestARowSaysOnceThatItsGatewayDidNotAnswer(t *testing.T) {
-	c := stat.PatientCourse{Patient: "p-0001", Gateway: "gw-1", Missing: "no_answer"}
+	c := stat.PatientTrend{Patient: "p-0001", Gateway: "gw-1", Missing: "no_answer"}
 	c.AddAbsence(stat.Absence{Reason: "no_answer", Gateway: "gw-1", From: eightOClock.Add(-24 * time.Hour), To: eightOClock, Ongoing: true})
 	must.Equal(t, strings.Count(atRound(c).Head()+atRound(c).Text(), "answer"), 1)
 }

@@ -21,11 +21,11 @@ import (
 	"statnet/roles/querier"
 	"statnet/roles/querier/explain"
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/days"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 // TestAnUnreviewedUrgentEventIsAlwaysOnToday plants events, and then queries and reads at random. It knows from its
@@ -148,7 +148,7 @@ func (w *randomWard) step() {
 
 // store stores a result, of which any part may be missing.
 func (w *randomWard) store(patients []string, window interval, hasECG bool) {
-	var all []stat.PatientCourse
+	var all []stat.PatientTrend
 	known := map[string][]interval{}
 	for _, p := range patients {
 		reason := pick(w.random, "no_answer", "no_answer", "not_committed", "declined_budget", "data_lost", "erased")
@@ -161,14 +161,14 @@ func (w *randomWard) store(patients []string, window interval, hasECG bool) {
 			gap = interval{window.to, window.to}
 		}
 		known[p] = []interval{{window.from, gap.from}, {gap.to, window.to}}
-		c := w.courseWithout(p, window, gap, reason)
+		c := w.trendWithout(p, window, gap, reason)
 		if hasECG && c.Missing == "" {
-			c.ECG = []stat.ECG{courses.ECG(window.from, synth.Sinus, 70, 0)}
+			c.ECG = []stat.ECG{trends.ECG(window.from, synth.Sinus, 70, 0)}
 		}
 		all = append(all, c)
 		w.Logf("%s: %s from %s for %s, %s from %s for %s", time.Now().Format(time.Stamp), p, window.from.Format(time.Stamp), window.length(), reason, gap.from.Format(time.Stamp), gap.length())
 	}
-	id, err := courses.KeepWindow(w.s.workspace.querier.Dir, time.Now(), window.from, window.to, all)
+	id, err := trends.KeepWindow(w.s.workspace.querier.Dir, time.Now(), window.from, window.to, all)
 	must.OK(w.T, err)
 	if w.random.IntN(10) == 0 {
 		w.Log("that result is never fetched")
@@ -187,9 +187,9 @@ func (w *randomWard) store(patients []string, window interval, hasECG bool) {
 	}
 }
 
-func (w *randomWard) courseWithout(patient string, window, gap interval, reason string) stat.PatientCourse {
+func (w *randomWard) trendWithout(patient string, window, gap interval, reason string) stat.PatientTrend {
 	if gap.has(window) {
-		return stat.PatientCourse{Patient: patient, Gateway: "gw-1", Missing: reason}
+		return stat.PatientTrend{Patient: patient, Gateway: "gw-1", Missing: reason}
 	}
 	var epochs []stat.Epoch
 	for begin := window.from; begin.Before(window.to); begin = begin.Add(24 * time.Hour) {
@@ -206,7 +206,7 @@ func (w *randomWard) courseWithout(patient string, window, gap interval, reason 
 			}
 		}
 	}
-	c := stat.CourseOf(patient, "gw-1", epochs)
+	c := stat.TrendOf(patient, "gw-1", epochs)
 	c.FindEvents(epochs, window.from, window.to)
 	if gap.length() > 0 {
 		c.AddAbsence(stat.Absence{Reason: reason, Gateway: "gw-1", From: gap.from, To: gap.to, Ongoing: gap.to.Equal(window.to)})

@@ -14,25 +14,25 @@ import (
 
 	"statnet/roles/querier/report/names"
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/days"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 // morning serves the dashboard of a doctor who has queried ten patients.
 func morning(t *testing.T) (*server, *browser) {
 	t.Helper()
 	s, b := entered(t, "dr-a")
-	keepDay(t, s, time.Now(), courses.Ward)
+	keepDay(t, s, time.Now(), trends.Ward)
 	return s, b
 }
 
 // keepDay stores a result for the 24 hours before to, and returns its ID.
-func keepDay(t *testing.T, s *server, to time.Time, ward func(time.Time) []stat.PatientCourse) string {
+func keepDay(t *testing.T, s *server, to time.Time, ward func(time.Time) []stat.PatientTrend) string {
 	t.Helper()
 	to = to.Truncate(5 * time.Minute)
-	id, err := courses.Keep(s.workspace.querier.Dir, to, to, ward(to))
+	id, err := trends.Keep(s.workspace.querier.Dir, to, to, ward(to))
 	must.OK(t, err)
 	return id
 }
@@ -100,10 +100,10 @@ func readToday(t *testing.T) {
 	// An hour later nothing is new; a day later every event is.
 	read("p-0003", "irregular", "not so")
 	time.Sleep(time.Hour)
-	keepDay(t, s, time.Now(), func(time.Time) []stat.PatientCourse { return courses.Ward(start.Truncate(5 * time.Minute)) })
+	keepDay(t, s, time.Now(), func(time.Time) []stat.PatientTrend { return trends.Ward(start.Truncate(5 * time.Minute)) })
 	compare(t, listed(b.page("/"))[:2], "p-0006: .*", "p-0004: .*")
 	time.Sleep(23 * time.Hour)
-	keepDay(t, s, time.Now(), courses.Ward)
+	keepDay(t, s, time.Now(), trends.Ward)
 	compare(t, listed(b.page("/"))[:5], "p-0002: Pause, .*", "p-0006: .*", "p-0001: Tachycardia, .*", "p-0004: .*", "p-0003: Irregular .*")
 }
 
@@ -111,10 +111,10 @@ func readToday(t *testing.T) {
 func TestAFastDayWithoutEvents(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
-		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
+		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
 			d := days.New(to.Add(-24*time.Hour), true)
 			d.SetRate(0, 288, 115)
-			return []stat.PatientCourse{d.Course("p-0001")}
+			return []stat.PatientTrend{d.Trend("p-0001")}
 		})
 		text := b.page("/")
 		compare(t, listed(text), "p-0001: Mean rate in the tachycardic range, 115/min in 24 h")
@@ -136,7 +136,7 @@ func TestASlowRowSaysThatGapsMayLowerTheRate(t *testing.T) {
 		for _, e := range d.Epoch[12:24] {
 			e.Totals = stat.Totals{REJ: 42 * observed / 60, OBS: observed}
 		}
-		p := patientOf(d.Course("p-0001"), names.Person{}, nil, d.From, eightOClock)
+		p := patientOf(d.Trend("p-0001"), names.Person{}, nil, d.From, eightOClock)
 		must.Equal(t, p.group(), lookFirst)
 		must.ContainsIf(t, p.Text(), "Gaps may lower the rate.", want)
 	}
@@ -206,11 +206,11 @@ func TestAskDay(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
 		policy := s.workspace.node.Cluster.Policy
-		policy[0].Statistics = slices.DeleteFunc(policy[0].Statistics, func(s string) bool { return s == string(stat.Course) })
+		policy[0].Statistics = slices.DeleteFunc(policy[0].Statistics, func(s string) bool { return s == string(stat.Trend) })
 		if text := b.page("/"); !strings.Contains(text, "<h1>New query</h1>") || strings.Contains(text, ">Today</a>") || !strings.Contains(text, `value="patient p-0001"`) {
 			t.Errorf("without that right:\n%s", text)
 		}
-		policy[0].Statistics = append(policy[0].Statistics, string(stat.Course))
+		policy[0].Statistics = append(policy[0].Statistics, string(stat.Trend))
 		if text := b.page("/"); !strings.Contains(text, "<h1>Your 3 patients</h1>") || !strings.Contains(text, `>Today</a>`) {
 			t.Errorf("before the first query:\n%s", text)
 		}
@@ -219,7 +219,7 @@ func TestAskDay(t *testing.T) {
 		if code, _ := b.post("/today", nil); code != http.StatusSeeOther {
 			t.Fatalf("asking: %d", code)
 		}
-		if tasks := s.workspace.currentTasks(); len(tasks) != 1 || tasks[0].Title != "the last 24 hours of 3 patients" || tasks[0].Statistic != stat.Course || len(tasks[0].Steps()) != 4 {
+		if tasks := s.workspace.currentTasks(); len(tasks) != 1 || tasks[0].Title != "the last 24 hours of 3 patients" || tasks[0].Statistic != stat.Trend || len(tasks[0].Steps()) != 4 {
 			t.Errorf("asked %+v", tasks)
 		}
 		if text := b.page("/"); !strings.Contains(text, "Queued: the last 24 hours") || !strings.Contains(text, `data-renew="/" data-every="1"`) {
@@ -233,9 +233,9 @@ func TestAskDay(t *testing.T) {
 func TestOtherDays(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
-		old := keepDay(t, s, time.Now().Add(-30*time.Hour), courses.Ward)
-		keepDay(t, s, time.Now().Add(time.Hour), func(to time.Time) []stat.PatientCourse { return courses.Ward(to)[4:5] })
-		s.workspace.node.Cluster.Policy[0].Statistics = append(s.workspace.node.Cluster.Policy[0].Statistics, string(stat.Course))
+		old := keepDay(t, s, time.Now().Add(-30*time.Hour), trends.Ward)
+		keepDay(t, s, time.Now().Add(time.Hour), func(to time.Time) []stat.PatientTrend { return trends.Ward(to)[4:5] })
+		s.workspace.node.Cluster.Policy[0].Statistics = append(s.workspace.node.Cluster.Policy[0].Statistics, string(stat.Trend))
 		if text := b.page("/"); len(listed(text)) != 10 {
 			t.Errorf("the first page has %q", listed(text))
 		}
@@ -263,7 +263,7 @@ func TestMissingPatients(t *testing.T) {
 	now := eightOClock
 	for reason, want := range map[string]string{"no_answer": "Gateway gw-1 did not answer", "no_data": "Nothing was recorded", "check_failed": "A check failed",
 		"declined_clock": "No data from gateway gw-1"} {
-		p := patientOf(stat.PatientCourse{Patient: "p-1", Gateway: "gw-1", Missing: reason}, names.Person{}, nil, now.Add(-24*time.Hour), now)
+		p := patientOf(stat.PatientTrend{Patient: "p-1", Gateway: "gw-1", Missing: reason}, names.Person{}, nil, now.Add(-24*time.Hour), now)
 		if p.group() != unjudged || !strings.HasPrefix(p.Text(), want) || p.Page(holterID).Figures != nil || (p.Advice() != "") != (reason == "no_data") || strings.Contains(p.Text(), "%") {
 			t.Errorf("%s: group %d, %q, %q", reason, p.group(), p.Head(), p.Text())
 		}

@@ -48,9 +48,9 @@ var finalReasons = []string{stat.NotAdmitted, receipt.MissingData, "declined_no_
 // coverage holds the time that a result covers, for each patient whom it includes.
 type coverage map[string][]span
 
-func coverageOf(courses []stat.PatientCourse, window span) coverage {
+func coverageOf(trends []stat.PatientTrend, window span) coverage {
 	out := coverage{}
-	for _, c := range courses {
+	for _, c := range trends {
 		out[c.Patient] = nil
 		if c.Missing != "" && !slices.Contains(finalReasons, c.Missing) {
 			continue
@@ -71,7 +71,7 @@ func coverageOf(courses []stat.PatientCourse, window span) coverage {
 func uncoveredWithin(entries []entry, patient string, periods []span) []span {
 	gaps, first := periods, int64(openEnd)
 	for _, e := range entries {
-		if e.hasCourses() {
+		if e.hasTrends() {
 			first = min(first, e.window().from)
 		}
 		for _, covered := range e.covered[patient] {

@@ -78,10 +78,10 @@ type workspace struct {
 
 	contacted chan struct{} // see [workspace.makeContact]; nil unless the ledger is followed
 
-	mu      sync.Mutex
-	tasks   []*task // newest first; guarded by mu
-	number  int     // of the last task; guarded by mu
-	courses bool    // a course is stored; guarded by mu
+	mu     sync.Mutex
+	tasks  []*task // newest first; guarded by mu
+	number int     // of the last task; guarded by mu
+	trends bool    // a trend is stored; guarded by mu
 }
 
 // openWorkspace opens a copy of the ledger of its own, so that other commands can run beside it.
@@ -142,7 +142,7 @@ func (d *workspace) roster() *config.Cluster {
 // grantedPatients returns the present patients whose trends the querier may see.
 func (d *workspace) grantedPatients() []string { return grantedPatients(d.roster(), d.querier.ID) }
 
-// hasTodayPage reports whether the page Today exists: the querier may request a course, or has one
+// hasTodayPage reports whether the page Today exists: the querier may request a trend, or has one
 // stored.
 func (d *workspace) hasTodayPage() bool {
 	if d.querier == nil {
@@ -151,7 +151,7 @@ func (d *workspace) hasTodayPage() bool {
 	may := len(d.grantedPatients()) > 0
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return may || d.courses
+	return may || d.trends
 }
 
 // doubleClick is how long after a result the same form counts as a second click, and not as a new query.

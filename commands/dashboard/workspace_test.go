@@ -11,8 +11,8 @@ import (
 	"statnet/roles/querier"
 	"statnet/roles/querier/explain"
 	"statnet/roles/querier/failure"
-	"statnet/test/courses"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 // TestNoCommandLine checks that errors on a page mention no commands or flags.
@@ -83,7 +83,7 @@ func TestFirstAttemptIsNoFailure(t *testing.T) {
 	}
 	s, _ := pagesOf(t, "dr-a")
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
-	first, retry := keepDay(t, s, now, courses.Ward), keepDay(t, s, now.Add(5*time.Minute), courses.Ward)
+	first, retry := keepDay(t, s, now, trends.Ward), keepDay(t, s, now.Add(5*time.Minute), trends.Ward)
 	testkit.Write(t, filepath.Join(s.workspace.querier.Dir, "queries", first, "repeated-as"), retry)
 	if list, err := s.workspace.listEntries(0, ""); err != nil || len(list) != 1 || list[0].ID != retry {
 		t.Errorf("got %d entries, %v; want the retry only", len(list), err)

@@ -10,7 +10,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/gateway"
 	"statnet/roles/node/health"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 )
 
 // checkPatients presents the verdict on each patient whom the running gateway holds or has a patch for.
@@ -31,8 +31,8 @@ func (d *Doctor) checkPatients(ctx context.Context) []Line {
 func (d *Doctor) describePatients(states []health.PatchState, now time.Time) (lines []Line) {
 	var stock []string
 	for _, s := range states {
-		if s.IsFreeStrap() {
-			stock = append(stock, s.Strap.String())
+		if s.IsFreePatch() {
+			stock = append(stock, s.Number.String())
 			continue
 		}
 		verdict, check := health.Patch{PatchState: s, Gateway: d.Node.ID, At: now}.Judge(now), "patch "+s.Patch
@@ -42,7 +42,7 @@ func (d *Doctor) describePatients(states []health.PatchState, now time.Time) (li
 			continue
 		case verdict.Obstacle == health.Withheld:
 			check, next = "patient "+s.Patient, "if this lasts, run statnet status on the operator's machine; to change the loan: "+d.lendRemedy(s.Patient)
-		case verdict.Obstacle == health.NoStrap && d.hasStock():
+		case verdict.Obstacle == health.NoLoan && d.hasStock():
 			check, next = "patient "+s.Patient, "lend a strap: "+d.lendRemedy(s.Patient)
 		case kind == health.Waiting:
 			next = "statnet patient list on the operator's machine shows where its patient is; if the patient has left: sudo statnet patch remove PATIENT"
@@ -73,11 +73,11 @@ func (d *Doctor) lendRemedy(patient string) string {
 func (d *Doctor) hasStock() bool { return slices.ContainsFunc(d.Node.Patches, isStock) }
 
 func isStock(p config.Patch) bool {
-	_, isLabel := strap.FromLabel(p.Patient)
+	_, isLabel := numbered.FromLabel(p.Patient)
 	return isLabel
 }
 
-// nameEntry returns the name by which reports know the entry of node.yaml with this id. That of a stock strap is its label.
+// nameEntry returns the name by which reports know the entry of node.yaml with this id. That of a numbered patch is its label.
 func (d *Doctor) nameEntry(id string) string {
 	if i := slices.IndexFunc(d.Node.Patches, func(p config.Patch) bool { return p.ID == id && isStock(p) }); i >= 0 {
 		return d.Node.Patches[i].Patient

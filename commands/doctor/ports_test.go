@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"statnet/config"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"

@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"statnet/ecg/event"
-	"statnet/ecg/rhythm/evaluate"
 	"statnet/ecg/wfdb"
 	"statnet/internal/cli"
 	"statnet/test/ecgtest"
 	"statnet/test/must"
+	"statnet/test/rhythm/evaluate"
 	"statnet/test/testkit"
 )
 

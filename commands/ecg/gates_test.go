@@ -7,9 +7,9 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/event"
 	"statnet/ecg/file"
-	"statnet/ecg/rhythm/evaluate"
 	"statnet/test/ecgtest"
 	"statnet/test/must"
+	"statnet/test/rhythm/evaluate"
 )
 
 // eventGates are the least that the analysis must reach on the development set. The tables of

@@ -1,5 +1,5 @@
 // Package issuer implements the commands issuer, token and enroll. The first runs the service of
-// roles/issuer, or creates its issuing certificates from the root key. The second asks that service
+// roles/operator/issuer, or creates its issuing certificates from the root key. The second asks that service
 // for an enrolment token. The third is the client side of enrolment: it generates a new node's keys,
 // redeems the token and writes the node's folder.
 package issuer
@@ -23,10 +23,10 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
-	"statnet/roles/issuer"
 	"statnet/roles/node"
 	"statnet/roles/node/nodeconfig"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/issuer"
+	"statnet/roles/operator/provision"
 	"statnet/wire"
 )
 

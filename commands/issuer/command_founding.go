@@ -15,10 +15,10 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node"
-	"statnet/roles/node/founding"
 	"statnet/roles/node/grants"
 	"statnet/roles/node/nodeconfig"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/founding"
+	"statnet/roles/operator/provision"
 )
 
 // runFounding is `statnet enroll -f`.

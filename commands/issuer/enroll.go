@@ -18,11 +18,11 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/roles/issuer"
 	"statnet/roles/node"
-	"statnet/roles/node/founding"
 	"statnet/roles/node/nodeconfig"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/founding"
+	"statnet/roles/operator/issuer"
+	"statnet/roles/operator/provision"
 	"statnet/wire"
 )
 

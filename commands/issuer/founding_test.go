@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"statnet/internal/cli"
-	"statnet/roles/issuer"
 	"statnet/roles/node"
-	"statnet/roles/node/founding"
+	"statnet/roles/operator/founding"
+	"statnet/roles/operator/issuer"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

@@ -11,8 +11,8 @@ import (
 
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
-	"statnet/roles/node/founding"
 	"statnet/roles/node/health"
+	"statnet/roles/operator/founding"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

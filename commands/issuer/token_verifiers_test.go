@@ -8,7 +8,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"

@@ -21,7 +21,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/internal/cli"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/released"

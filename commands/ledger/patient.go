@@ -33,7 +33,7 @@ func (l *Ledger) queriesAbout(ctx context.Context, id string, from uint64, count
 	if err := l.checkKnown(id, patient); err != nil {
 		return nil, err
 	}
-	courses, rows := map[record.Hash]course{}, 0
+	trends, rows := map[record.Hash]trend{}, 0
 	all, err := selectRecords(l, from, count, func(x Line, e record.Envelope) (q Query, is bool) {
 		asked, ok := e.Payload.(*record.Query)
 		if ok {
@@ -42,18 +42,18 @@ func (l *Ledger) queriesAbout(ctx context.Context, id string, from uint64, count
 		if !is {
 			return q, false
 		}
-		if asked.Statistic == string(stat.Course) && q.LeftOut == "" {
-			courses[e.QueryID()] = course{rows, asked}
+		if asked.Statistic == string(stat.Trend) && q.LeftOut == "" {
+			trends[e.QueryID()] = trend{rows, asked}
 		}
 		spec, err := stat.ParseSpec(asked.Statistic, asked.Params)
-		q.plainTrend = err == nil && spec.Statistic == stat.Course && !spec.ECG
+		q.plainTrend = err == nil && spec.Statistic == stat.Trend && !spec.ECG
 		q.Line, rows = x, rows+1
 		return q, true
 	})
 	if err != nil {
 		return nil, err
 	}
-	return all, l.resolveCourses(ctx, all, courses, patient)
+	return all, l.resolveTrends(ctx, all, trends, patient)
 }
 
 // checkKnown returns a usage error if no policy has ever assigned the patient to a gateway.
@@ -68,13 +68,13 @@ func (l *Ledger) checkKnown(id string, patient record.Pseudonym) error {
 
 // describeQuery describes a query and reports whether it concerned the patient. After 90 days the
 // state drops the queries without a TALLY: those without a result, and all patient trends, which
-// [Ledger.resolveCourses] then looks up.
+// [Ledger.resolveTrends] then looks up.
 func describeQuery(s *fsm.State, id record.Hash, asked *record.Query, patient record.Pseudonym) (out Query, is bool) {
 	out = Query{Cohort: asked.Cohort, Asked: time.UnixMilli(int64(asked.NotAfter) - record.MaxAheadMS/2).UTC()}
 	q, patients := s.PeekQuery(id), []record.Pseudonym(nil)
 	if q == nil {
 		out.Within, patients = "no answer", s.PatientsOf(asked)
-		if asked.Statistic == string(stat.Course) {
+		if asked.Statistic == string(stat.Trend) {
 			out.Within = "perhaps: the ledger has no END" // a roster change or a protocol upgrade closed it
 		}
 	} else {
@@ -95,7 +95,7 @@ func describeInclusion(q *fsm.Query, patient record.Pseudonym) string {
 	switch {
 	case q.Phase != fsm.Closed:
 		return "still open"
-	case q.Course():
+	case q.Trend():
 		text, _ := inclusionByOutcome(q.Record, q.Outcome)
 		return text
 	case !q.Released():

@@ -47,7 +47,7 @@ func TestTheAccessLogCoversEveryStay(t *testing.T) {
 		var list []byte
 		v, w := ward(t, func(l *fsmtest.Ledger) {
 			trend := func(q *record.Query, patients ...string) record.Hash {
-				return l.Ask(l.ByName(fsmtest.Asking(q, stat.Course, 0), patients...))
+				return l.Ask(l.ByName(fsmtest.Asking(q, stat.Trend, 0), patients...))
 			}
 			tally := func(gateways ...string) {
 				id := l.Ask(over(l, 3, 0))

@@ -14,7 +14,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/roles/node"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"

@@ -20,10 +20,10 @@ import (
 	"statnet/config"
 	"statnet/roles/querier/report"
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/days"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 // midnight begins the simulated day. A watch starts at one o'clock, so that it has an hour to look back on.
@@ -145,14 +145,14 @@ func (w *ward) restartWith(every time.Duration) {
 	w.restart()
 }
 
-func (w *ward) query(_ context.Context, patients []string, from, to time.Time) (report.Courses, error) {
+func (w *ward) query(_ context.Context, patients []string, from, to time.Time) (report.Trends, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.queries = append(w.queries, fmt.Sprint(from.Format("15:04-"), to.Format("15:04"), patients))
 	if w.down {
 		return nil, withoutNames(errors.New("no answer about p-0001"), patients)
 	}
-	var all []stat.PatientCourse
+	var all []stat.PatientTrend
 	for _, id := range patients {
 		d, lacks := *w.days[id], w.missing[id]
 		for i := range d.Epoch {
@@ -167,7 +167,7 @@ func (w *ward) query(_ context.Context, patients []string, from, to time.Time) (
 		}
 		all = append(all, c)
 	}
-	return courses.Pack(to.Sub(from), all...), nil
+	return trends.Pack(to.Sub(from), all...), nil
 }
 
 // endpoint is a push service on loopback. It answers with the first of its faults, and accepts once it has none.

@@ -217,7 +217,7 @@ func TestAPauseThatGrowsIntoAnAsystoleIsToldAsBoth(t *testing.T) {
 	}
 }
 
-// danger is a course of events that gives exactly one notice.
+// danger is a trend of events that gives exactly one notice.
 type danger struct {
 	kind         event.Kind
 	length, loss time.Duration // loss is that of the signal after the event

@@ -20,9 +20,9 @@ import (
 	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/store"
-	"statnet/test/courses"
 	"statnet/test/ecgtest"
 	"statnet/test/must"
+	"statnet/test/trends"
 	"statnet/test/wardsim"
 )
 
@@ -238,21 +238,21 @@ func (r *resident) commit(t *testing.T, st *store.Store, length time.Duration) {
 	}
 }
 
-// course returns a trend as a query has it.
-func (r *resident) course(id string, from, to time.Time) stat.PatientCourse {
+// trend returns a trend as a query has it.
+func (r *resident) trend(id string, from, to time.Time) stat.PatientTrend {
 	outside := func(at time.Time) bool { return at.Before(from) || !at.Before(to) }
 	epochs := slices.DeleteFunc(slices.Clone(r.epochs), func(e stat.Epoch) bool { return outside(time.Unix(e.Number*300, 0)) })
 	if len(epochs) == 0 {
-		return stat.PatientCourse{Patient: id, Missing: "no_data"}
+		return stat.PatientTrend{Patient: id, Missing: "no_data"}
 	}
-	c := stat.CourseOf(id, "gw-1", epochs)
+	c := stat.TrendOf(id, "gw-1", epochs)
 	c.Pauses = slices.DeleteFunc(slices.Clone(r.pauses), func(p stat.Pause) bool { return outside(p.From.Add(time.Duration(p.Ms) * time.Millisecond)) })
 	c.FindEvents(epochs, from, to)
 	return c
 }
 
 // today returns the finding of the 24 hours before a clock time. The time before midnight repeats the third epoch.
-func (r *resident) today(clock string) report.CourseFinding {
+func (r *resident) today(clock string) report.TrendFinding {
 	day := resident{pauses: r.pauses}
 	for k := range int64(288) {
 		e := r.epochs[2]
@@ -260,7 +260,7 @@ func (r *resident) today(clock string) report.CourseFinding {
 		day.epochs = append(day.epochs, e)
 	}
 	day.epochs = append(day.epochs, r.epochs...)
-	return report.FindingOf(day.course("p", at(clock).Add(-24*hour), at(clock)), 24*hour)
+	return report.FindingOf(day.trend("p", at(clock).Add(-24*hour), at(clock)), 24*hour)
 }
 
 func residentID(i int) string { return fmt.Sprintf("p-%04d", i+1) }
@@ -274,12 +274,12 @@ func doctorsWatch(t *testing.T, all ...*resident) *simulation {
 	c := &config.Cluster{Gateways: []config.Gateway{{ID: "gw-1", Patients: ids}}, Policy: []config.Rule{watchRule(ids...)}}
 	s := simulate(t, nil)
 	s.observer = &rhythm{id: "watch", every: roundEvery, log: s.log, cluster: func() *config.Cluster { return c }, knownAF: func() map[string]bool { return nil },
-		query: func(_ context.Context, patients []string, from, to time.Time) (report.Courses, error) {
-			var trends []stat.PatientCourse
+		query: func(_ context.Context, patients []string, from, to time.Time) (report.Trends, error) {
+			var found []stat.PatientTrend
 			for _, id := range patients {
-				trends = append(trends, all[slices.Index(ids, id)].course(id, from, to))
+				found = append(found, all[slices.Index(ids, id)].trend(id, from, to))
 			}
-			return courses.Pack(to.Sub(from), trends...), nil
+			return trends.Pack(to.Sub(from), found...), nil
 		}}
 	s.restart()
 	return s

@@ -33,7 +33,7 @@ type rhythm struct {
 	every   time.Duration // roundEvery, or epoch for interim rounds as well
 	log     *slog.Logger
 	cluster func() *config.Cluster
-	query   func(ctx context.Context, patients []string, from, to time.Time) (report.Courses, error) // called concurrently
+	query   func(ctx context.Context, patients []string, from, to time.Time) (report.Trends, error) // called concurrently
 	knownAF func() map[string]bool
 
 	failedAt time.Time // when the last regular round began that failed at its first attempt
@@ -76,8 +76,8 @@ func (r *rhythm) observe(ctx context.Context, s *state, now time.Time) (_ news, 
 	if interim {
 		queried = selectInterim(selected, s.Patients, end)
 	}
-	t := &trends{query: r.query, patients: s.Patients, knownAF: r.knownAF(), end: end}
-	t.queryGroups(queried, func(group *trends, ids []string) {
+	t := &trendRound{query: r.query, patients: s.Patients, knownAF: r.knownAF(), end: end}
+	t.queryGroups(queried, func(group *trendRound, ids []string) {
 		if repeat {
 			group.queryAgain(ctx, slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return slices.Contains(r.lagging, id) }))
 		} else {

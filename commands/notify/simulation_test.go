@@ -88,7 +88,7 @@ func covers(notice string, p *wardsim.Patient) bool {
 			return true
 		}
 	}
-	return strings.Contains(notice, p.Strap)
+	return strings.Contains(notice, p.Patch)
 }
 
 func TestEveryPatientWhoIsNotRecordedGivesANotice(t *testing.T) {

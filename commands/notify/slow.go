@@ -45,7 +45,7 @@ func (r *recovery) isComplete() bool { return time.Duration(*r) >= graveDeferral
 // episodesIn returns the episodes of the grade in a bradycardia. One lasts from the first to the last epoch that reaches the
 // grade, so that a dip in a slow night does not stand for a later fall. That of a grave grade also ends with a
 // [recovery]. If only the mean reaches the grade, the episode is the whole event.
-func (g slowGrade) episodesIn(c stat.PatientCourse, e stat.Event) (parts []episode) {
+func (g slowGrade) episodesIn(c stat.PatientTrend, e stat.Event) (parts []episode) {
 	var since recovery
 	for _, f := range c.FiveMinutes {
 		hasEnded := parts == nil || g.isGrave() && since.isComplete()
@@ -66,7 +66,7 @@ func (g slowGrade) episodesIn(c stat.PatientCourse, e stat.Event) (parts []episo
 }
 
 // slowParts returns the episodes of all slowGrades in a bradycardia.
-func slowParts(c stat.PatientCourse, e stat.Event) (parts []episode) {
+func slowParts(c stat.PatientTrend, e stat.Event) (parts []episode) {
 	for _, g := range slowGrades {
 		parts = append(parts, g.episodesIn(c, e)...)
 	}
@@ -74,7 +74,7 @@ func slowParts(c stat.PatientCourse, e stat.Event) (parts []episode) {
 }
 
 // pauseRuns returns the episodes of consecutive pauses.
-func pauseRuns(c stat.PatientCourse) (episodes []episode) {
+func pauseRuns(c stat.PatientTrend) (episodes []episode) {
 	for _, run := range stat.PauseRuns(c.Events) {
 		if slices.ContainsFunc(c.Events, func(e stat.Event) bool { return isRhythmOf(c, e, run) }) {
 			continue
@@ -89,7 +89,7 @@ func pauseRuns(c stat.PatientCourse) (episodes []episode) {
 
 // isRhythmOf reports whether a run consists of ordinary intervals of a bradycardia that has a grave grade at
 // that time. Such a bradycardia is full of runs, and must not send a notice for each.
-func isRhythmOf(c stat.PatientCourse, e stat.Event, run stat.PauseRun) bool {
+func isRhythmOf(c stat.PatientTrend, e stat.Event, run stat.PauseRun) bool {
 	const tolerance = 1.25 // by which the bradycardia may be faster than the run
 	if e.Kind != event.Bradycardia || !e.From.Before(run.To) || !run.From.Before(e.To) {
 		return false
@@ -119,7 +119,7 @@ func isRhythmOf(c stat.PatientCourse, e stat.Event, run stat.PauseRun) bool {
 }
 
 // isIsolated reports whether the epochs before, at and after a run are known, and none has a critical rate.
-func isIsolated(c stat.PatientCourse, run stat.PauseRun) bool {
+func isIsolated(c stat.PatientTrend, run stat.PauseRun) bool {
 	isRecovered := func(at time.Time) bool {
 		return slices.ContainsFunc(c.FiveMinutes, func(f stat.FiveMinutes) bool {
 			rate, _ := f.HeartRate.Float()

@@ -75,7 +75,7 @@ func (s source) examine(ctx context.Context) *health.Cluster {
 }
 
 // query returns the verified trends of a window, and leaves no file behind. Concurrent calls have a folder each.
-func (s source) query(ctx context.Context, patients []string, from, to time.Time) (report.Courses, error) {
+func (s source) query(ctx context.Context, patients []string, from, to time.Time) (report.Trends, error) {
 	q := querier.New(s.node, s.ledger)
 	q.Dir, q.Followed = filepath.Join(s.queriesDir(), rand.Text()), true
 	result, err := q.Run(ctx, querier.Request{Spec: trend, Patients: patients, From: from, To: to, Timeout: queryTimeout})
@@ -83,7 +83,7 @@ func (s source) query(ctx context.Context, patients []string, from, to time.Time
 		s.node.Log.Error("a result stays on the disk", "err", err)
 	}
 	if err == nil {
-		return report.CoursesOf(result.Result), nil
+		return report.TrendsOf(result.Result), nil
 	}
 	if missing, ok := isWithoutHeartbeats(err); ok {
 		return emptyTrends(patients, missing, to.Sub(from))
@@ -105,16 +105,16 @@ func isWithoutHeartbeats(err error) (missing []report.MissingPart, ok bool) {
 	return k.Missing, ok && record.AllDeclined(k.Excluded, record.DeclinedNoData)
 }
 
-func emptyTrends(patients []string, missing []report.MissingPart, window time.Duration) (all report.Courses, err error) {
+func emptyTrends(patients []string, missing []report.MissingPart, window time.Duration) (all report.Trends, err error) {
 	missing = slices.SortedFunc(slices.Values(missing), func(a, b report.MissingPart) int { return a.From.Compare(b.From) })
 	for _, id := range patients {
-		c := stat.PatientCourse{Patient: id, Missing: receipt.MissingData}
+		c := stat.PatientTrend{Patient: id, Missing: receipt.MissingData}
 		for _, m := range missing {
 			if m.Patient == id {
 				c.AddAbsence(stat.Absence{Reason: m.Reason, Gateway: m.Gateway, From: m.From, To: m.To})
 			}
 		}
-		packed, err := report.PackCourse(c, window)
+		packed, err := report.PackTrend(c, window)
 		if err != nil {
 			return nil, err
 		}
@@ -143,4 +143,4 @@ func (s source) deleteQueries() error {
 }
 
 // trend is the only statistic that the watch queries. It has no ECG.
-var trend = stat.Spec{Statistic: stat.Course, Signal: stat.RR}
+var trend = stat.Spec{Statistic: stat.Trend, Signal: stat.RR}

@@ -7,7 +7,7 @@ import (
 
 	"statnet/config"
 	"statnet/roles/node/health"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/test/must"
 )
 
@@ -16,7 +16,7 @@ type lendingHome struct {
 	*simulation
 	policy *config.Cluster
 
-	recorded     strap.Number // by the gateway, for the resident
+	recorded     numbered.Patch // by the gateway, for the resident
 	lentSince    time.Time
 	silentSince  time.Time // zero while heartbeats come
 	battery      *int
@@ -31,15 +31,15 @@ func newLendingHome(t *testing.T, silence time.Duration) *lendingHome {
 	return h
 }
 
-func (h *lendingHome) lend(n strap.Number) { must.OK(h.t, strap.Lend(h.policy, n, "p-0001")) }
+func (h *lendingHome) lend(n numbered.Patch) { must.OK(h.t, numbered.Lend(h.policy, n, "p-0001")) }
 
 // follow makes the gateway begin to record a strap, as it also does when it starts.
-func (h *lendingHome) follow(n strap.Number) { h.recorded, h.lentSince = n, h.clock }
+func (h *lendingHome) follow(n numbered.Patch) { h.recorded, h.lentSince = n, h.clock }
 
 func (h *lendingHome) examine(context.Context) *health.Cluster {
 	var report health.Patches
-	for _, n := range []strap.Number{7, 8} {
-		s := health.PatchState{Patient: n.Label(), Patch: n.Label(), Strap: n, State: "waiting: the policy"}
+	for _, n := range []numbered.Patch{7, 8} {
+		s := health.PatchState{Patient: n.Label(), Patch: n.Label(), Number: n, State: "waiting: the policy"}
 		if n == h.recorded {
 			s.Patient, s.State, s.LentSince, s.LastBeat, s.Battery = "p-0001", "connected", h.lentSince, h.clock.Add(-40*second), h.battery
 			if !h.silentSince.IsZero() {

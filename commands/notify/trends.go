@@ -34,10 +34,10 @@ func isBudgetSpent(err error) bool {
 	return slices.ContainsFunc(k.Excluded, func(e record.Excluded) bool { return e.Code == record.DeclinedBudget.Exclusion() })
 }
 
-// trends runs the queries of one round, and judges their results. One patient can make a whole query fail, or her
+// trendRound runs the queries of one round, and judges their results. One patient can make a whole query fail, or her
 // gateway's whole answer, so a repeated round divides the patients. How it does that never depends on a finding.
-type trends struct {
-	query    func(ctx context.Context, patients []string, from, to time.Time) (report.Courses, error)
+type trendRound struct {
+	query    func(ctx context.Context, patients []string, from, to time.Time) (report.Trends, error)
 	patients map[string]*patient
 	knownAF  map[string]bool
 	end      time.Time
@@ -50,12 +50,12 @@ type trends struct {
 
 // queryGroups calls query for each group of patients with trends of its own, and collects their outcomes in t. No
 // patient may be in two groups, because the calls run concurrently.
-func (t *trends) queryGroups(groups [][]string, query func(group *trends, ids []string)) {
+func (t *trendRound) queryGroups(groups [][]string, query func(group *trendRound, ids []string)) {
 	var eg errgroup.Group
 	eg.SetLimit(parallelGroups)
-	outcomes := make([]*trends, len(groups))
+	outcomes := make([]*trendRound, len(groups))
 	for i, ids := range groups {
-		outcomes[i] = &trends{query: t.query, patients: t.patients, knownAF: t.knownAF, end: t.end, back: map[string]time.Time{}}
+		outcomes[i] = &trendRound{query: t.query, patients: t.patients, knownAF: t.knownAF, end: t.end, back: map[string]time.Time{}}
 		eg.Go(func() error {
 			query(outcomes[i], ids)
 			return nil
@@ -70,7 +70,7 @@ func (t *trends) queryGroups(groups [][]string, query func(group *trends, ids []
 }
 
 // queryAll queries the last hour of some patients, and then the gap of those whose gateway is back after a longer time.
-func (t *trends) queryAll(ctx context.Context, ids []string) {
+func (t *trendRound) queryAll(ctx context.Context, ids []string) {
 	for _, id := range ids {
 		t.patients[id].seenBefore = t.patients[id].SeenUntil
 	}
@@ -81,7 +81,7 @@ func (t *trends) queryAll(ctx context.Context, ids []string) {
 }
 
 // queryAgain queries what queryAll has not got. It gives up a gap that fails again.
-func (t *trends) queryAgain(ctx context.Context, ids []string) {
+func (t *trendRound) queryAgain(ctx context.Context, ids []string) {
 	_, others := t.splitByBudget(t.unanswered(ids))
 	t.queryHalves(ctx, others)
 	for _, id := range slices.Sorted(maps.Keys(t.back)) {
@@ -95,7 +95,7 @@ func (t *trends) queryAgain(ctx context.Context, ids []string) {
 
 // queryHalves queries two halves of some patients, and then divides each half's unanswered patients again. It stops
 // when both halves fail for another reason than a budget, because no single patient is then the cause.
-func (t *trends) queryHalves(ctx context.Context, ids []string) {
+func (t *trendRound) queryHalves(ctx context.Context, ids []string) {
 	if len(ids) == 0 {
 		return
 	}
@@ -114,19 +114,19 @@ func (t *trends) queryHalves(ctx context.Context, ids []string) {
 }
 
 // queryHour queries and judges the last hour of some patients. It reports whether a gateway has declined for a budget.
-func (t *trends) queryHour(ctx context.Context, ids []string) (anyDeclined bool) {
+func (t *trendRound) queryHour(ctx context.Context, ids []string) (anyDeclined bool) {
 	if len(ids) == 0 {
 		return false
 	}
 	from := t.end.Add(-window)
-	courses, err := t.query(ctx, ids, from, t.end)
+	trends, err := t.query(ctx, ids, from, t.end)
 	if err != nil {
 		t.failures = append(t.failures, fmt.Errorf("query the last hour: %w", err))
 	}
 	for _, id := range ids {
 		p := t.patients[id]
-		course, found := courseOf(courses, id)
-		declined := errors.Is(err, errBudgetSpent) || course.Summary.Missing == record.DeclinedBudget.Exclusion().String()
+		trend, found := trendOf(trends, id)
+		declined := errors.Is(err, errBudgetSpent) || trend.Summary.Missing == record.DeclinedBudget.Exclusion().String()
 		if len(ids) == 1 || !declined { // a gateway does not say whose budget it is
 			p.BudgetSpent = declined
 		}
@@ -134,7 +134,7 @@ func (t *trends) queryHour(ctx context.Context, ids []string) (anyDeclined bool)
 		if !found {
 			continue
 		}
-		c := course.Unpack()
+		c := trend.Unpack()
 		p.Recorded = slices.ContainsFunc(c.FiveMinutes, stat.FiveMinutes.HasReliableRate)
 		p.judge(c, t.end, t.knownAF[strings.ToLower(id)])
 		switch until := completeUntil(c, latest(p.SeenUntil, from), t.end); {
@@ -153,7 +153,7 @@ func (t *trends) queryHour(ctx context.Context, ids []string) (anyDeclined bool)
 
 // queryGap queries the time that some patients lack, at most a day, and removes from back those who are answered.
 // What their trends still lack is given up.
-func (t *trends) queryGap(ctx context.Context, ids []string) {
+func (t *trendRound) queryGap(ctx context.Context, ids []string) {
 	if len(ids) == 0 {
 		return
 	}
@@ -164,16 +164,16 @@ func (t *trends) queryGap(ctx context.Context, ids []string) {
 		}
 	}
 	from = latest(from, t.end.Add(-maxGap))
-	courses, err := t.query(ctx, ids, from, t.end)
+	trends, err := t.query(ctx, ids, from, t.end)
 	if err != nil {
 		t.failures = append(t.failures, fmt.Errorf("query the time that was missing: %w", err))
 	}
 	for _, id := range ids {
-		course, found := courseOf(courses, id)
+		trend, found := trendOf(trends, id)
 		if !found {
 			continue
 		}
-		p, c := t.patients[id], course.Unpack()
+		p, c := t.patients[id], trend.Unpack()
 		if !completeUntil(c, lastHour, t.end).After(lastHour) { // her gateway is away again
 			continue
 		}
@@ -186,8 +186,8 @@ func (t *trends) queryGap(ctx context.Context, ids []string) {
 	}
 }
 
-func courseOf(all report.Courses, id string) (c report.Course, found bool) {
-	i := slices.IndexFunc(all, func(c report.Course) bool { return c.Summary.Patient == id })
+func trendOf(all report.Trends, id string) (c report.Trend, found bool) {
+	i := slices.IndexFunc(all, func(c report.Trend) bool { return c.Summary.Patient == id })
 	if i < 0 {
 		return c, false
 	}
@@ -195,7 +195,7 @@ func courseOf(all report.Courses, id string) (c report.Course, found bool) {
 }
 
 // splitByBudget separates the patients whose budget is known to be spent from the others.
-func (t *trends) splitByBudget(ids []string) (spent, others []string) {
+func (t *trendRound) splitByBudget(ids []string) (spent, others []string) {
 	for _, id := range ids {
 		if t.patients[id].BudgetSpent {
 			spent = append(spent, id)
@@ -207,7 +207,7 @@ func (t *trends) splitByBudget(ids []string) (spent, others []string) {
 }
 
 // unanswered returns those of some patients whose last hour has not come.
-func (t *trends) unanswered(ids []string) []string {
+func (t *trendRound) unanswered(ids []string) []string {
 	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
 		_, isBack := t.back[id]
 		return isBack || t.patients[id].isAnswered(t.end)
@@ -215,7 +215,7 @@ func (t *trends) unanswered(ids []string) []string {
 }
 
 // check returns an error unless each of some patients has a current result.
-func (t *trends) check(ids []string) error {
+func (t *trendRound) check(ids []string) error {
 	lacking := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return t.patients[id].isAnswered(t.end) })
 	if len(lacking) == 0 {
 		return nil

@@ -13,16 +13,16 @@ import (
 	"statnet/roles/querier/failure"
 	"statnet/roles/querier/report"
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/must"
+	"statnet/test/trends"
 )
 
 // fault changes the result of a query about some patients over a length of time.
-type fault func(all report.Courses, ids []string, length time.Duration) (report.Courses, error)
+type fault func(all report.Trends, ids []string, length time.Duration) (report.Trends, error)
 
 // inject applies a fault to the queries from now on; nil ends it.
 func (w *ward) inject(f fault) {
-	w.observer.(*rhythm).query = func(ctx context.Context, ids []string, from, to time.Time) (report.Courses, error) {
+	w.observer.(*rhythm).query = func(ctx context.Context, ids []string, from, to time.Time) (report.Trends, error) {
 		all, err := w.query(ctx, ids, from, to)
 		if err != nil || f == nil {
 			return all, err
@@ -33,7 +33,7 @@ func (w *ward) inject(f fault) {
 
 // failing makes every query fail that names one of some patients.
 func failing(err error, patients ...string) fault {
-	return func(all report.Courses, ids []string, _ time.Duration) (report.Courses, error) {
+	return func(all report.Trends, ids []string, _ time.Duration) (report.Trends, error) {
 		if slices.ContainsFunc(ids, func(id string) bool { return slices.Contains(patients, id) }) {
 			return nil, err
 		}
@@ -43,10 +43,10 @@ func failing(err error, patients ...string) fault {
 
 // emptying removes the data of the patients of a gateway from every result that has the first of them.
 func emptying(reason string, patients ...string) fault {
-	return func(all report.Courses, ids []string, length time.Duration) (report.Courses, error) {
+	return func(all report.Trends, ids []string, length time.Duration) (report.Trends, error) {
 		for i, id := range ids {
 			if slices.Contains(ids, patients[0]) && slices.Contains(patients, id) {
-				all[i] = courses.Pack(length, stat.PatientCourse{Patient: id, Missing: reason})[0]
+				all[i] = trends.Pack(length, stat.PatientTrend{Patient: id, Missing: reason})[0]
 			}
 		}
 		return all, nil
@@ -55,8 +55,8 @@ func emptying(reason string, patients ...string) fault {
 
 func TestOnePatientsTroubleLeavesTheOthersWatched(t *testing.T) {
 	const spent, unseen = " not watched, because today's budget of queries is spent.", "02:48 1 patient has not been watched for 45 min or more"
-	omitting := func(all report.Courses, _ []string, _ time.Duration) (report.Courses, error) {
-		return slices.DeleteFunc(all, func(c report.Course) bool { return c.Summary.Patient == "p-0001" }), nil
+	omitting := func(all report.Trends, _ []string, _ time.Duration) (report.Trends, error) {
+		return slices.DeleteFunc(all, func(c report.Trend) bool { return c.Summary.Patient == "p-0001" }), nil
 	}
 	for name, tt := range map[string]struct {
 		fault fault
@@ -167,7 +167,7 @@ func TestAGapThatFailsTwiceIsGivenUpForThatPatientAlone(t *testing.T) {
 	w.happens("p-0002", vf, "2:35", 0, minute, 0)
 	w.runUntil("2:10")
 	w.clock, w.pings.got = at("5:04"), nil
-	w.inject(func(all report.Courses, ids []string, length time.Duration) (report.Courses, error) {
+	w.inject(func(all report.Trends, ids []string, length time.Duration) (report.Trends, error) {
 		if length == window {
 			return all, nil
 		}

@@ -29,7 +29,7 @@ func TestAKillAtAnyStepLosesNothing(t *testing.T) {
 					left = testkit.Read(t, w.file)
 				}
 			}
-			w.observer.(*rhythm).query = func(ctx context.Context, patients []string, from, to time.Time) (report.Courses, error) {
+			w.observer.(*rhythm).query = func(ctx context.Context, patients []string, from, to time.Time) (report.Trends, error) {
 				reach("during the query")
 				return w.query(ctx, patients, from, to)
 			}

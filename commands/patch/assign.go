@@ -17,7 +17,7 @@ import (
 	"statnet/roles/gateway/control"
 	"statnet/roles/node/health"
 	"statnet/roles/node/nodeconfig"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 )
 
 // assignment is one run of `patch assign`.
@@ -50,7 +50,7 @@ func (a *assignment) run(ctx context.Context) (out Assigned, err error) {
 		if entry, err = a.findDevice(ctx); err != nil {
 			return out, err
 		}
-		if stored, err = a.inspectGateway(ctx); err != nil { // a strap may have been lent during the pairing
+		if stored, err = a.inspectGateway(ctx); err != nil { // a patch may have been lent during the pairing
 			return out, explainEdit(a.node, err)
 		}
 	}
@@ -157,9 +157,9 @@ func (a *assignment) insertEntry(patches []config.Patch, entry config.Patch, out
 }
 
 // checkRelease refuses to take a device from another patient, unless --reassign is given or the
-// running gateway reports that the policy no longer assigns that patient to it. A stock strap always needs the flag.
+// running gateway reports that the policy no longer assigns that patient to it. A numbered patch always needs the flag.
 func (a *assignment) checkRelease(other config.Patch) error {
-	if n := a.states.stockStrap(other.Patient); n != strap.None && !a.reassign {
+	if n := a.states.stockPatch(other.Patient); n != numbered.None && !a.reassign {
 		return a.refuseStockDevice(other, n)
 	}
 	if a.reassign || slices.ContainsFunc(a.states, func(s health.PatchState) bool { return s.Patient == other.Patient && s.Waits() }) {
@@ -168,7 +168,7 @@ func (a *assignment) checkRelease(other config.Patch) error {
 	refusal := &cli.Error{Code: cli.Refused, What: "assign " + other.Address + " to " + a.patient + ": " + other.Patient + " has this patch",
 		Cause: "while " + other.Patient + " wears it, those heartbeats would be stored as those of " + a.patient,
 		Next:  "check the address with sudo statnet patch scan; if " + a.patient + " wears this patch now, repeat the command with --reassign"}
-	if n := a.states.stockStrap(a.patient); n != strap.None {
+	if n := a.states.stockPatch(a.patient); n != numbered.None {
 		refusal.Cause = "as " + n.String() + " it would record only the patient to whom the policy lends that number"
 		refusal.Next = "check the address with sudo statnet patch scan; if " + other.Patient + " keeps wearing it, repeat the command with --reassign, and then lend it to that patient"
 	}

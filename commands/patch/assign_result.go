@@ -14,7 +14,7 @@ import (
 	"statnet/roles/node/clock"
 	"statnet/roles/node/health"
 	"statnet/roles/node/nodeconfig"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 )
 
 // How long `patch assign` waits for a link, and how often it polls.
@@ -45,19 +45,19 @@ type Assigned struct {
 	DeletesSynthetic bool   `json:"deletes_synthetic_data,omitempty"`
 	State            string `json:"state"` // as in status --patches, or stateStopped
 
-	Strap     strap.Number `json:"strap,omitempty"`           // if Patient is the label of a stock strap
-	Wearer    string       `json:"wearer,omitempty"`          // for whom the gateway records that strap
-	Overrides strap.Number `json:"overrides_strap,omitempty"` // the lent strap that recorded the patient until now
+	Number    numbered.Patch `json:"strap,omitempty"`           // if Patient is the label of a numbered patch
+	Wearer    string         `json:"wearer,omitempty"`          // for whom the gateway records that patch
+	Overrides numbered.Patch `json:"overrides_strap,omitempty"` // the lent patch that recorded the patient until now
 
-	mayOverride  bool         // the gateway has stock straps
-	takenStrap   strap.Number // if TakenFrom is a label
-	formerWearer string       // of takenStrap
+	mayOverride  bool           // the gateway has numbered patches
+	takenPatch   numbered.Patch // if TakenFrom is a label
+	formerWearer string         // of takenPatch
 }
 
 // isAbout reports whether a state is that of the assigned entry.
 func (r *Assigned) isAbout(s health.PatchState) bool {
-	if s.Strap != strap.None {
-		return s.Strap == r.Strap
+	if s.Number != numbered.None {
+		return s.Number == r.Number
 	}
 	return s.Patient == r.Patient && s.Patch == r.Patch
 }
@@ -80,7 +80,7 @@ func (r *Assigned) awaitState(ctx context.Context, n *config.Node) error {
 			return &cli.Error{Code: cli.Unavailable, What: "the gateway does not have " + r.Patch + " of " + n.File,
 				Cause: "it runs from another node.yaml, or another command has changed the entry", Next: "systemctl status statnet-gateway"}
 		}
-		r.State, r.Wearer = states[i].State, states.wearer(r.Strap)
+		r.State, r.Wearer = states[i].State, states.wearer(r.Number)
 		if states[i].Kind() != health.Down || waited >= linkWait {
 			break
 		}
@@ -116,7 +116,7 @@ func (r *Assigned) rows(f cli.Format) cli.Rows {
 		link = "encrypted"
 	}
 	patient, state := r.Patient, r.State
-	if r.Strap != strap.None && f == cli.Table {
+	if r.Number != numbered.None && f == cli.Table {
 		patient = cmp.Or(r.Wearer, "-")
 		if r.waits() {
 			state = "in stock"
@@ -130,7 +130,7 @@ func (r *Assigned) rows(f cli.Format) cli.Rows {
 	}
 	note(!r.Changed, "nothing to do: node.yaml has this entry already")
 	note(r.TakenFrom != "", r.describeTaken())
-	if r.Strap != strap.None {
+	if r.Number != numbered.None {
 		rows.Notes = append(rows.Notes, r.stockNotes()...)
 	} else {
 		note(r.Replaced != "", r.Replaced+" is no longer used; the recording of "+r.Patient+" continues with the new patch")
@@ -150,16 +150,16 @@ type Removed struct {
 	Changed bool   `json:"changed"`         // node.yaml
 	Running bool   `json:"gateway_running"` // and has reloaded node.yaml
 
-	strap        strap.Number      // if Patient is the label of a stock strap
-	formerWearer string            // of that strap
-	after        health.PatchState // of a patient, who may have a lent strap
+	patch        numbered.Patch    // if Patient is the label of a numbered patch
+	formerWearer string            // of that patch
+	after        health.PatchState // of a patient, who may have a lent patch
 }
 
 func removePatch(ctx context.Context, n *config.Node, patient string) (r Removed, err error) {
 	var states gatewayStates
 	states, _ = gateway.ReadPatches(ctx, n.DataDir) // the reload reports a fault of the gateway
-	r = Removed{Schema: "statnet.patch-remove.v1", Patient: patient, strap: states.stockStrap(patient)}
-	r.formerWearer = states.wearer(r.strap)
+	r = Removed{Schema: "statnet.patch-remove.v1", Patient: patient, patch: states.stockPatch(patient)}
+	r.formerWearer = states.wearer(r.patch)
 	if r.Changed, err = nodeconfig.RemovePatches(n.File, patient); err != nil {
 		return r, explainEdit(n, err)
 	}
@@ -173,9 +173,9 @@ func (r Removed) rows() cli.Rows {
 	switch {
 	case r.Changed:
 		rows.Add(r.Patient, "removed from node.yaml; the recordings remain")
-	case r.strap != strap.None:
-		rows.Add(r.Patient, "nothing to do: this gateway has no "+r.strap.String())
-	case r.after.Strap != strap.None:
+	case r.patch != numbered.None:
+		rows.Add(r.Patient, "nothing to do: this gateway has no "+r.patch.String())
+	case r.after.Number != numbered.None:
 		rows.Add(r.Patient, "nothing to do: the patient has no entry in node.yaml")
 	default:
 		rows.Add(r.Patient, "nothing to do: the patient has no patch on this gateway")
@@ -183,9 +183,9 @@ func (r Removed) rows() cli.Rows {
 	const endLoan = "; change or return it on the page Ward, or with statnet patient admit --strap"
 	switch {
 	case r.formerWearer != "":
-		rows.Notes = []string{r.formerWearer + " wore " + r.strap.String() + " and is no longer recorded" + endLoan}
-	case r.after.Strap != strap.None:
-		rows.Notes = []string{r.Patient + " is recorded by " + r.after.Strap.String() + ", which the policy lends" + endLoan}
+		rows.Notes = []string{r.formerWearer + " wore " + r.patch.String() + " and is no longer recorded" + endLoan}
+	case r.after.Number != numbered.None:
+		rows.Notes = []string{r.Patient + " is recorded by " + r.after.Number.String() + ", which the policy lends" + endLoan}
 	case r.after.Withheld != "":
 		rows.Notes = []string{"the policy lends " + r.Patient + " a strap, which the gateway may start to record" + endLoan}
 	}

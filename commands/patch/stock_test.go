@@ -19,13 +19,13 @@ const (
 	otherAddress = "c0:00:00:00:00:09"
 )
 
-func TestAssignMakesAStockStrap(t *testing.T) {
+func TestAssignMakesAStockPatch(t *testing.T) {
 	file := gatewayFile(t, "patches: []")
 	r := radio{open: playedDaemon{method: bluez.SecureConnections}.open}
 	out, err := typePatch(t, r, file, "assign strap-7 c0:00:00:00:00:01")
 	must.OK(t, err)
 	if !strings.Contains(out, "strap 7 is in the stock of gw-1") || strings.Contains(out, "admit strap-7") {
-		t.Errorf("got %q, want a stock strap and no admission", out)
+		t.Errorf("got %q, want a numbered patch and no admission", out)
 	}
 	must.Contains(t, string(testkit.Read(t, file)), "{id: strap-7, patient: strap-7,")
 
@@ -41,10 +41,10 @@ func TestAssignMakesAStockStrap(t *testing.T) {
 	}
 }
 
-func TestAStockStrapKeepsItsDevice(t *testing.T) {
+func TestAStockPatchKeepsItsDevice(t *testing.T) {
 	var (
-		free     = health.PatchState{Patient: "strap-7", Patch: "strap-7", Strap: 7, State: "waiting: the policy"}
-		worn     = health.PatchState{Patient: "p-1", Patch: "strap-7", Strap: 7, State: "connected"}
+		free     = health.PatchState{Patient: "strap-7", Patch: "strap-7", Number: 7, State: "waiting: the policy"}
+		worn     = health.PatchState{Patient: "p-1", Patch: "strap-7", Number: 7, State: "connected"}
 		withheld = health.PatchState{Patient: "p-1", State: health.NoPatchState, Withheld: "the gateway has not caught up"}
 		lacking  = health.PatchState{Patient: "p-1", State: health.NoPatchState, Withheld: health.WithheldAsMissing(8)}
 		patient  = health.PatchState{Patient: "strap-7", Patch: "patch-1", State: "connected"}
@@ -92,11 +92,11 @@ func TestAStockStrapKeepsItsDevice(t *testing.T) {
 }
 
 func TestRemoveSaysWhoIsStillRecorded(t *testing.T) {
-	must.HasPrefix(t, Removed{Patient: "p-1", after: health.PatchState{Strap: 7}}.rows().Notes[0], "p-1 is recorded by strap 7")
-	must.HasPrefix(t, Removed{Changed: true, strap: 7, formerWearer: "p-1"}.rows().Notes[0], "p-1 wore strap 7 and is no longer recorded")
+	must.HasPrefix(t, Removed{Patient: "p-1", after: health.PatchState{Number: 7}}.rows().Notes[0], "p-1 is recorded by strap 7")
+	must.HasPrefix(t, Removed{Changed: true, patch: 7, formerWearer: "p-1"}.rows().Notes[0], "p-1 wore strap 7 and is no longer recorded")
 }
 
-func TestTestFindsAStockStrapByItsLabel(t *testing.T) {
+func TestTestFindsAStockPatchByItsLabel(t *testing.T) {
 	s := settings{node: &config.Node{Patches: []config.Patch{{ID: "patch-1", Patient: "strap-7", Address: addressOf7}}}}
 	found, err := s.findNodePatch("strap-7")
 	must.OK(t, err)

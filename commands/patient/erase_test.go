@@ -16,7 +16,7 @@ import (
 	"statnet/ecg/ble/bluez"
 	"statnet/internal/cli"
 	"statnet/roles/gateway"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/roles/verifier"
 	"statnet/store"
 	"statnet/test/must"
@@ -92,7 +92,7 @@ func TestEraseRemovesOnlyHerBonds(t *testing.T) {
 	n := &config.Node{Patches: []config.Patch{
 		{ID: "patch-1", Patient: "p-0001", Address: "c0-de-00-00-00-01"},
 		{ID: "patch-2", Patient: "p-0002", Address: "c0:de:00:00:00:02"},
-		{ID: "patch-3", Patient: "p-0003", Address: "C0-DE-00-00-00-02"}, // the strap that p-0002 wore
+		{ID: "patch-3", Patient: "p-0003", Address: "C0-DE-00-00-00-02"}, // the patch that p-0002 wore
 		{ID: "patch-4", Patient: "p-0004", Source: config.Source{Kind: config.SourceSynth}},
 	}}
 	for _, tt := range []struct {

@@ -15,7 +15,7 @@ import (
 	"statnet/ecg/strip"
 	"statnet/internal/cli"
 	"statnet/roles/gateway"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/store"
 	"statnet/test/must"
 	"statnet/test/testkit"

@@ -19,7 +19,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/gateway"
 	"statnet/roles/node"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"

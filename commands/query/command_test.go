@@ -19,7 +19,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/nodeconfig"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/roles/querier"
 	"statnet/roles/querier/report"
 	"statnet/stat"

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"statnet/chain/course"
 	"statnet/chain/record"
+	"statnet/chain/trend"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/health"
@@ -132,7 +132,7 @@ func TestDryRunWhileAGatewayCatchesUp(t *testing.T) {
 func TestDryRunStatesThatECGIsReleased(t *testing.T) {
 	for _, ecg := range []bool{false, true} {
 		var plan Plan
-		plan.describeCourse(querier.Draft{Record: &record.Query{}, Spec: stat.Spec{Statistic: stat.Course, ECG: ecg}}, course.NotesV3, true)
+		plan.describeTrend(querier.Draft{Record: &record.Query{}, Spec: stat.Spec{Statistic: stat.Trend, ECG: ecg}}, trend.NotesV3, true)
 		must.Contains(t, plan.Learns[1].What, "nothing that they could decrypt")
 		if you := plan.Learns[len(plan.Learns)-1]; you.Party != "you" || strings.Contains(you.What, "ECG") != ecg {
 			t.Errorf("with ECG %t: got %+v", ecg, you)
@@ -140,17 +140,17 @@ func TestDryRunStatesThatECGIsReleased(t *testing.T) {
 	}
 }
 
-// TestWhatACourseWouldTell checks that a dry run names the included patients and those of another
-// rule, and that a course has a short default timeout.
-func TestWhatACourseWouldTell(t *testing.T) {
+// TestWhatATrendWouldTell checks that a dry run names the included patients and those of another
+// rule, and that a trend has a short default timeout.
+func TestWhatATrendWouldTell(t *testing.T) {
 	l := fsmtest.Keyed(t, fsmtest.Options{})
-	l.Must("operator/op-1", l.Policy(queriertest.CoursePolicy))
+	l.Must("operator/op-1", l.Policy(queriertest.TrendPolicy))
 	l.Cut(1000)
 	_, q := newQuerier(t, l)
-	course := lastHour(q)
-	course.Spec.Statistic = stat.Course
+	trend := lastHour(q)
+	trend.Spec.Statistic = stat.Trend
 	var out bytes.Buffer
-	must.OK(t, dryRun(t.Context(), &out, q, noFaults, course, false, cli.Table))
+	must.OK(t, dryRun(t.Context(), &out, q, noFaults, trend, false, cli.Table))
 	must.Lacks(t, out.String(), "nothing that they could decrypt") // all nodes are on one host
 	for _, want := range []string{"p-0001 p-0003 p-0004 p-0005\n", "p-0006, whom another rule names", "for each patient, sealed to you"} {
 		if !strings.Contains(out.String(), want) {

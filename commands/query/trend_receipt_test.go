@@ -15,7 +15,7 @@ import (
 func TestATrendsReceiptIsPrivate(t *testing.T) {
 	testkit.NeedLinux(t, "file modes")
 	dir := t.TempDir()
-	a := &querier.Result{Receipt: filepath.Join(dir, "stored.tar"), Ask: querier.Request{Spec: stat.Spec{Statistic: stat.Course}, WithKey: true}}
+	a := &querier.Result{Receipt: filepath.Join(dir, "stored.tar"), Ask: querier.Request{Spec: stat.Spec{Statistic: stat.Trend}, WithKey: true}}
 	testkit.Write(t, a.Receipt, []byte("stored"))
 	public := testkit.Write(t, filepath.Join(dir, "public.tar"), "an older receipt")
 	must.OK(t, os.Chmod(public, 0o644))

@@ -7,10 +7,10 @@ import (
 )
 
 func TestAReturnCountsAMoveAsPartOfItsAdmission(t *testing.T) {
-	h := newStrapHome(t, oneOfficer, treating)
+	h := newPatchHome(t, oneOfficer, treating)
 	again := admissionOf("p-0010", 2)
 	again.IsReturn = true
-	for _, r := range []Request{admissionOf("p-0010", 1), {Action: Move, Patient: "p-0010", Gateway: "gw-2", Strap: 4}, {Action: Discharge, Patient: "p-0010"}} {
+	for _, r := range []Request{admissionOf("p-0010", 1), {Action: Move, Patient: "p-0010", Gateway: "gw-2", Patch: 4}, {Action: Discharge, Patient: "p-0010"}} {
 		h.mustSign(h.preview(r), "dpo-1", true)
 	}
 	stays, shown := h.State.Holdings("p-0010"), h.preview(again)

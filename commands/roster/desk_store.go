@@ -14,7 +14,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/disk"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 )
 
 // Stage is the place of a change in its life cycle:
@@ -42,11 +42,11 @@ func (c *Change) IsSigned() bool {
 // deskEntry is what the desk stores with a proposal. Patient, Action and Returned describe it once
 // the policy that it changes has ended.
 type deskEntry struct {
-	Patient  string         `json:"patient"`
-	Action   Action         `json:"action"`
-	Returned []strap.Number `json:"returned,omitempty"`
-	Warnings []string       `json:"warnings,omitempty"`
-	Form     url.Values     `json:"form,omitempty"`
+	Patient  string           `json:"patient"`
+	Action   Action           `json:"action"`
+	Returned []numbered.Patch `json:"returned,omitempty"`
+	Warnings []string         `json:"warnings,omitempty"`
+	Form     url.Values       `json:"form,omitempty"`
 }
 
 func (d *Desk) fileOf(c *Change) string { return filepath.Join(d.folder, c.Fingerprint+".json") }

@@ -8,20 +8,20 @@ import (
 
 	"statnet/config"
 	"statnet/roles/node/health"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/test/must"
 )
 
 func TestTheSummaryOfAnOrdinaryStayHasNoWarning(t *testing.T) {
-	h := newStrapHome(t, oneOfficer, treating)
+	h := newPatchHome(t, oneOfficer, treating)
 	treats := []Reader{{ID: "dr-a", ECG: true}}
 	for _, step := range []struct {
 		Request
 		want Summary
 	}{
 		{admissionOf("p-0010", 1), Summary{Action: Admit, Gateway: "gw-1", Lent: 1, Readers: treats}},
-		{Request{Action: ChangeStrap, Patient: "p-0010", Strap: 2}, Summary{Action: ChangeStrap, Gateway: "gw-1", Lent: 2, Readers: treats}},
-		{Request{Action: Move, Patient: "p-0010", Gateway: "gw-2", Strap: 4}, Summary{Action: Move, Gateway: "gw-2", Lent: 4, Readers: treats}},
+		{Request{Action: ChangePatch, Patient: "p-0010", Patch: 2}, Summary{Action: ChangePatch, Gateway: "gw-1", Lent: 2, Readers: treats}},
+		{Request{Action: Move, Patient: "p-0010", Gateway: "gw-2", Patch: 4}, Summary{Action: Move, Gateway: "gw-2", Lent: 4, Readers: treats}},
 	} {
 		shown := h.preview(step.Request)
 		step.want.Cohorts = ids("ward-a")
@@ -37,12 +37,12 @@ func TestTheSummaryOfAnOrdinaryStayHasNoWarning(t *testing.T) {
 
 // A proposal in the desk's folder need not come from one of its forms.
 func TestTheSummaryHidesNothingThatItDoesNotCover(t *testing.T) {
-	h := newStrapHome(t, oneOfficer, treating)
+	h := newPatchHome(t, oneOfficer, treating)
 	h.mustSign(h.preview(admissionOf("p-0010", 1)), "dpo-1", true)
 	summaryOfSwap := func(also grant) Summary {
 		c, err := h.State.ClusterUnder(documentText(h.State.Cluster()))
 		must.OK(t, err)
-		must.OK(t, strap.Lend(c, 2, "p-0010"))
+		must.OK(t, numbered.Lend(c, 2, "p-0010"))
 		c.Policy = append(c.Policy, also.withDefaults(nil))
 		b, err := derivePolicy(h.State, c)
 		must.OK(t, err)
@@ -57,7 +57,7 @@ func TestTheSummaryHidesNothingThatItDoesNotCover(t *testing.T) {
 }
 
 func TestAnEmptyWardStartsAgainWithTheRemainingStatistics(t *testing.T) {
-	h := newStrapHome(t, oneOfficer, treating)
+	h := newPatchHome(t, oneOfficer, treating)
 	h.edit(func(c *config.Cluster) {
 		c.Cohorts = append(c.Cohorts, config.Cohort{ID: cohortAll, Patients: patientIDs(c)})
 	})
@@ -77,16 +77,16 @@ func TestAnEmptyWardStartsAgainWithTheRemainingStatistics(t *testing.T) {
 	must.Equal(t, sameSet(newcomer.Statistics, grant{}.withDefaults([]config.Rule{}).Statistics), true)
 }
 
-func TestARefusedLoanSaysWhereTheStrapIs(t *testing.T) {
-	h := newStrapHome(t, oneOfficer, treating)
+func TestARefusedLoanSaysWhereThePatchIs(t *testing.T) {
+	h := newPatchHome(t, oneOfficer, treating)
 	h.mustSign(h.preview(admissionOf("p-0010", 1)), "dpo-1", true)
 	h.alter = func(reports []health.Patch) []health.Patch {
 		reports[1].Patient, reports[1].State = "p-0009", "connected"
 		return reports
 	}
-	for _, want := range []BusyStrapError{{Strap: 1, Wearer: "p-0010"}, {Strap: 2, JustReturned: true}, {Strap: 4, Gateway: "gw-2"}} {
-		_, err := h.desk.Preview(t.Context(), admissionOf("p-0011", want.Strap))
-		var busy *BusyStrapError
+	for _, want := range []BusyPatchError{{Number: 1, Wearer: "p-0010"}, {Number: 2, JustReturned: true}, {Number: 4, Gateway: "gw-2"}} {
+		_, err := h.desk.Preview(t.Context(), admissionOf("p-0011", want.Number))
+		var busy *BusyPatchError
 		must.Equal(t, errors.As(err, &busy), true)
 		must.Equal(t, *busy, want)
 	}

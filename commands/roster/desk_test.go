@@ -12,17 +12,17 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/health"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
-func admissionOf(patient string, n strap.Number) Request {
-	return Request{Action: Admit, Patient: patient, Gateway: "gw-1", Doctors: ids("dr-a"), ECG: ids("dr-a"), Strap: n}
+func admissionOf(patient string, n numbered.Patch) Request {
+	return Request{Action: Admit, Patient: patient, Gateway: "gw-1", Doctors: ids("dr-a"), ECG: ids("dr-a"), Patch: n}
 }
 
-func (h *strapHome) preview(r Request) *Change {
+func (h *patchHome) preview(r Request) *Change {
 	h.t.Helper()
 	shown, err := h.desk.Preview(h.t.Context(), r)
 	must.OK(h.t, err)
@@ -30,7 +30,7 @@ func (h *strapHome) preview(r Request) *Change {
 }
 
 // stored returns a change as it now stands.
-func (h *strapHome) stored(shown *Change) *Change {
+func (h *patchHome) stored(shown *Change) *Change {
 	h.t.Helper()
 	all, err := h.desk.Changes()
 	must.OK(h.t, err)
@@ -38,7 +38,7 @@ func (h *strapHome) stored(shown *Change) *Change {
 }
 
 // sign does what a press of the page's button does, and reports whether the ledger has taken the change.
-func (h *strapHome) sign(shown *Change, officer string) (isTaken bool, err error) {
+func (h *patchHome) sign(shown *Change, officer string) (isTaken bool, err error) {
 	if c := h.stored(shown); c.Stage != Taken {
 		err = h.desk.Sign(h.t.Context(), c, fsmtest.Signer("officer/"+officer))
 	}
@@ -48,7 +48,7 @@ func (h *strapHome) sign(shown *Change, officer string) (isTaken bool, err error
 	return h.stored(shown).Stage == Taken, err
 }
 
-func (h *strapHome) mustSign(shown *Change, officer string, wantInForce bool) {
+func (h *patchHome) mustSign(shown *Change, officer string, wantInForce bool) {
 	h.t.Helper()
 	inForce, err := h.sign(shown, officer)
 	must.OK(h.t, err)
@@ -56,16 +56,16 @@ func (h *strapHome) mustSign(shown *Change, officer string, wantInForce bool) {
 }
 
 func TestTheDeskShowsWhatTheCommandDoes(t *testing.T) {
-	h := newStrapHome(t, oneOfficer, treating)
+	h := newPatchHome(t, oneOfficer, treating)
 	for _, step := range []struct {
 		Request
 		command  amendment
-		returned []strap.Number
+		returned []numbered.Patch
 	}{
 		{admissionOf("p-0010", 1), withECG(admitWith("p-0010", "gw-1", 1), "p-0010", ids("dr-a")), nil},
-		{Request{Action: ChangeStrap, Patient: "p-0010", Strap: 2}, admitWith("p-0010", "gw-1", 2), []strap.Number{1}},
-		{Request{Action: Move, Patient: "p-0010", Gateway: "gw-2", Strap: 4}, withStrap(movePatient("p-0010", "gw-2"), "p-0010", 4), []strap.Number{2}},
-		{Request{Action: Discharge, Patient: "p-0010"}, dischargePatient("p-0010", defaultAccess), []strap.Number{4}},
+		{Request{Action: ChangePatch, Patient: "p-0010", Patch: 2}, admitWith("p-0010", "gw-1", 2), []numbered.Patch{1}},
+		{Request{Action: Move, Patient: "p-0010", Gateway: "gw-2", Patch: 4}, withPatch(movePatient("p-0010", "gw-2"), "p-0010", 4), []numbered.Patch{2}},
+		{Request{Action: Discharge, Patient: "p-0010"}, dischargePatient("p-0010", defaultAccess), []numbered.Patch{4}},
 	} {
 		seq := h.State.Policy().Seq
 		byCommand, err := amend(t.Context(), h.desk.ledger, step.command, signing{})
@@ -77,19 +77,19 @@ func TestTheDeskShowsWhatTheCommandDoes(t *testing.T) {
 		h.mustSign(shown, "dpo-1", true)
 		h.mustSign(shown, "dpo-1", true) // a double click
 		must.Equal(t, h.State.Policy().Seq, seq+1)
-		must.Equal(t, strap.WornBy(h.State.Cluster(), "p-0010"), step.Strap)
+		must.Equal(t, numbered.WornBy(h.State.Cluster(), "p-0010"), step.Patch)
 	}
 }
 
 func TestTwoAdmissionsUnderOnePseudonymAreNoSwap(t *testing.T) {
-	h := newStrapHome(t, oneOfficer, treating)
+	h := newPatchHome(t, oneOfficer, treating)
 	first, second := h.preview(admissionOf("p-0010", 1)), h.preview(admissionOf("p-0010", 2))
 	h.mustSign(first, "dpo-1", true)
 	_, err := h.sign(second, "dpo-1")
 	wantReport(t, err, cli.Refused, "the policy has changed since this preview")
 	_, err = h.desk.Preview(t.Context(), admissionOf("p-0010", 2))
 	wantReport(t, err, cli.Usage, "the pseudonym p-0010 is taken")
-	must.Equal(t, strap.WornBy(h.State.Cluster(), "p-0010"), 1)
+	must.Equal(t, numbered.WornBy(h.State.Cluster(), "p-0010"), 1)
 
 	h.mustRun(dischargePatient("p-0010", 0))
 	_, err = h.desk.Preview(t.Context(), admissionOf("p-0010", 2))
@@ -97,7 +97,7 @@ func TestTwoAdmissionsUnderOnePseudonymAreNoSwap(t *testing.T) {
 }
 
 func TestTheDeskChecksAgainWhenItSigns(t *testing.T) {
-	h := newStrapHome(t, oneOfficer, treating)
+	h := newPatchHome(t, oneOfficer, treating)
 	seq, shown := h.State.Policy().Seq, h.preview(admissionOf("p-0010", 1))
 	h.alter = func([]health.Patch) []health.Patch { return nil }
 	_, err := h.sign(shown, "dpo-1")
@@ -111,7 +111,7 @@ func TestTheDeskChecksAgainWhenItSigns(t *testing.T) {
 }
 
 func TestOfficersSignInTurnAtTheDesk(t *testing.T) {
-	h := newStrapHome(t, fsmtest.Options{Approvals: 2}, treating)
+	h := newPatchHome(t, fsmtest.Options{Approvals: 2}, treating)
 	shown := h.preview(admissionOf("p-0010", 1))
 	h.mustSign(shown, "dpo-1", false)
 	h.mustSign(shown, "dpo-1", false)
@@ -122,14 +122,14 @@ func TestOfficersSignInTurnAtTheDesk(t *testing.T) {
 	must.Equal(t, h.preview(admissionOf("p-0010", 1)).Fingerprint, shown.Fingerprint)
 	_, err := h.desk.Preview(t.Context(), admissionOf("p-0010", 2))
 	wantReport(t, err, cli.Usage, "an officer has signed another change for this resident or strap")
-	_, err = h.desk.Preview(t.Context(), admissionOf("p-0011", 1)) // with her strap
+	_, err = h.desk.Preview(t.Context(), admissionOf("p-0011", 1)) // with her patch
 	wantReport(t, err, cli.Usage, "an officer has signed another change for this resident or strap")
 	other := h.preview(Request{Action: Discharge, Patient: "p-0001"})
 	wantLines(t, linesWith("! a change", h.stored(other).Lines), "! a change for p-0010 is signed but not finished: whichever is completed first cancels the other")
 	h.mustSign(other, "dpo-1", false)
 
 	h.mustSign(shown, "dpo-2", true)
-	h.edit(func(c *config.Cluster) { must.OK(t, strap.Lend(c, 2, "p-0010")) }) // a later policy changes neither verdict
+	h.edit(func(c *config.Cluster) { must.OK(t, numbered.Lend(c, 2, "p-0010")) }) // a later policy changes neither verdict
 	must.Equal(t, h.stored(shown).Stage, Taken)
 	dropped := h.stored(other)
 	must.Equal(t, dropped.Stage, Dropped)
@@ -138,7 +138,7 @@ func TestOfficersSignInTurnAtTheDesk(t *testing.T) {
 }
 
 func TestOnlyTheLedgersRefusalReopensASignedChange(t *testing.T) {
-	h := newStrapHome(t, oneOfficer, treating)
+	h := newPatchHome(t, oneOfficer, treating)
 	shown := h.preview(admissionOf("p-0010", 1))
 	for _, tt := range []struct {
 		answer error
@@ -158,11 +158,11 @@ func TestOnlyTheLedgersRefusalReopensASignedChange(t *testing.T) {
 }
 
 func TestACopyOfTheLedgerThatIsBehindDecidesNothing(t *testing.T) {
-	h := newStrapHome(t, oneOfficer, treating)
+	h := newPatchHome(t, oneOfficer, treating)
 	h.mustRun(dischargePatient("p-0001", 0))
 	signed, unsigned := h.preview(admissionOf("p-0010", 1)), h.preview(admissionOf("p-0011", 2))
 	must.OK(t, h.desk.Sign(t.Context(), signed, fsmtest.Signer("officer/dpo-1")))
-	h.desk.followed = living{newStrapHome(t, oneOfficer, treating).Ledger}
+	h.desk.followed = living{newPatchHome(t, oneOfficer, treating).Ledger}
 	must.Equal(t, h.stored(signed).Stage, Undecided)
 	must.Equal(t, h.stored(unsigned).Stage, Open)
 	_, err := h.sign(unsigned, "dpo-1") // no page has described it
@@ -170,7 +170,7 @@ func TestACopyOfTheLedgerThatIsBehindDecidesNothing(t *testing.T) {
 }
 
 func TestADamagedChangeIsReportedAndStopsNoOther(t *testing.T) {
-	h := newStrapHome(t, oneOfficer, treating)
+	h := newPatchHome(t, oneOfficer, treating)
 	testkit.Write(t, h.desk.fileOf(h.preview(admissionOf("p-0010", 1))), "{")
 	h.preview(admissionOf("p-0011", 2))
 	all, err := h.desk.Changes()
@@ -180,12 +180,12 @@ func TestADamagedChangeIsReportedAndStopsNoOther(t *testing.T) {
 
 func TestTheKeysOfAStoredChangeStay(t *testing.T) {
 	testkit.StoredKeys(t, "testdata/stored-keys.txt", "json", map[string]reflect.Type{"desk": reflect.TypeFor[deskEntry]()})
-	must.Equal(t, []Action{Admit, ChangeStrap, Move, Discharge}, []Action{0, 1, 2, 3})
+	must.Equal(t, []Action{Admit, ChangePatch, Move, Discharge}, []Action{0, 1, 2, 3})
 }
 
 func TestTheDeskWarnsOfECGThatWasNotTicked(t *testing.T) {
 	for statistics, want := range map[string]int{"[course, ecg]": 1, "[course]": 0} {
-		h := newStrapHome(t, oneOfficer, strings.Replace(treating, "[mean]", statistics, 1))
+		h := newPatchHome(t, oneOfficer, strings.Replace(treating, "[mean]", statistics, 1))
 		r := admissionOf("p-0010", 1)
 		must.Equal(t, len(linesWith("! dr-a gets the ECG", h.preview(r).Lines)), 0)
 		r.ECG = nil

@@ -51,7 +51,7 @@ func addFirstRule(c *config.Cluster, g grant) {
 		g.Statistics, g.Signals = union(g.Statistics, without(r.Statistics, []string{config.PerPatient})), union(g.Signals, r.Signals)
 	}
 	if slices.Contains(g.Statistics, config.ECG) {
-		g.Statistics = union(without(g.Statistics, []string{config.ECG}), []string{string(stat.Course)})
+		g.Statistics = union(without(g.Statistics, []string{config.ECG}), []string{string(stat.Trend)})
 	}
 	c.Policy = addRule(c.Policy, g.withDefaults(remaining), false)
 }

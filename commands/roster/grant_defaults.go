@@ -152,8 +152,8 @@ func isForWholeDays(r config.Rule) bool {
 func (g grant) withLists() config.Rule {
 	r := config.Rule(g)
 	r.Purpose, r.Statistics, r.Signals = cmp.Or(r.Purpose, clinical), orElse(r.Statistics, config.Statistics()), orElse(r.Signals, allSignals)
-	if slices.Contains(r.Statistics, config.ECG) { // strips come with a course of the same rule only
-		r.Statistics = union(r.Statistics, []string{string(stat.Course)})
+	if slices.Contains(r.Statistics, config.ECG) { // strips come with a trend of the same rule only
+		r.Statistics = union(r.Statistics, []string{string(stat.Trend)})
 	}
 	r.Statistics, r.Signals, r.Cohorts, r.Patients = union(nil, r.Statistics), union(nil, r.Signals), union(nil, r.Cohorts), union(nil, r.Patients)
 	return r

@@ -10,7 +10,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 )
 
 // Patients is the output of `statnet patient list`.
@@ -44,14 +44,14 @@ type Patient struct {
 	Cohorts        []string `json:"cohorts"`
 	Doctors        []string `json:"doctors"` // the queriers who may name the patient
 
-	Straps []strap.Number `json:"straps,omitempty"` // that the policy lends her; more than one records nobody
+	Numbers []numbered.Patch `json:"straps,omitempty"` // that the policy lends her; more than one records nobody
 }
 
 func patientsOf(c *config.Cluster, now time.Time) Patients {
 	out := Patients{Schema: "statnet.patients.v1", Patients: []Patient{}, Former: pastAdmissions(c, now)}
 	for _, id := range patientIDs(c) {
 		g, _ := c.GatewayOf(id)
-		out.Patients = append(out.Patients, Patient{id, g.ID, g.Removed, append([]string{}, cohortsOf(c, id)...), append([]string{}, doctorsOf(c, id)...), strap.LentTo(c, id)})
+		out.Patients = append(out.Patients, Patient{id, g.ID, g.Removed, append([]string{}, cohortsOf(c, id)...), append([]string{}, doctorsOf(c, id)...), numbered.LentTo(c, id)})
 	}
 	return out
 }
@@ -84,9 +84,9 @@ func (x PastAdmission) note() string {
 	return fmt.Sprintf("former patient %s, admission %d: %s", x.Patient, x.Admission, strings.Join(rights, ", "))
 }
 
-func (p Patient) strapNumbers() string {
+func (p Patient) patchNumbers() string {
 	var numbers []string
-	for _, n := range p.Straps {
+	for _, n := range p.Numbers {
 		numbers = append(numbers, strconv.Itoa(int(n)))
 	}
 	return cmp.Or(joinNames(numbers), "-")
@@ -94,14 +94,14 @@ func (p Patient) strapNumbers() string {
 
 func (l Patients) rows() cli.Rows {
 	r := cli.Rows{Head: []string{"patient", "gateway", "cohorts", "doctors"}}
-	lends := slices.ContainsFunc(l.Patients, func(p Patient) bool { return len(p.Straps) > 0 })
+	lends := slices.ContainsFunc(l.Patients, func(p Patient) bool { return len(p.Numbers) > 0 })
 	if lends {
 		r.Head = append(r.Head, "strap")
 	}
 	for _, p := range l.Patients {
 		cells := []any{p.ID, p.Gateway, cmp.Or(strings.Join(p.Cohorts, " "), "-"), cmp.Or(strings.Join(p.Doctors, " "), "-")}
 		if lends {
-			cells = append(cells, p.strapNumbers())
+			cells = append(cells, p.patchNumbers())
 		}
 		r.Add(cells...)
 		if p.GatewayRemoved {

@@ -11,7 +11,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/test/must"
 	"statnet/test/released"
 	"statnet/test/testkit"
@@ -79,6 +79,6 @@ func TestAReleasedDesksProposalIsCompleted(t *testing.T) {
 		must.OK(t, err)
 		_, err = s.Step(s.Size(), command)
 		must.OK(t, err)
-		must.Equal(t, strap.WornBy(s.Cluster(), "p-0003"), 8)
+		must.Equal(t, numbered.WornBy(s.Cluster(), "p-0003"), 8)
 	})
 }

@@ -121,7 +121,7 @@ func allowedStatistics(rules []config.Rule, s subject, signal string, now time.T
 		}
 	}
 	if s.kind == ofCohort { // these are for named patients only
-		return without(statistics, []string{string(stat.Course), config.ECG})
+		return without(statistics, []string{string(stat.Trend), config.ECG})
 	}
 	return statistics
 }
@@ -138,15 +138,15 @@ func isListed(r config.Rule, s subject, now time.Time) bool {
 
 // nameStatistics returns words for some statistics, such as "mean, the trend and the ECG".
 func nameStatistics(statistics []string) string {
-	course := string(stat.Course)
-	words := without(statistics, []string{course, config.ECG, config.PerPatient})
-	if includes(words, without(config.Statistics(), []string{course})) {
+	trend := string(stat.Trend)
+	words := without(statistics, []string{trend, config.ECG, config.PerPatient})
+	if includes(words, without(config.Statistics(), []string{trend})) {
 		words = []string{"all statistics"}
 	}
 	if slices.Contains(statistics, config.PerPatient) {
 		words = append(words, "the statistic patients")
 	}
-	if slices.Contains(statistics, course) {
+	if slices.Contains(statistics, trend) {
 		words = append(words, "the trend")
 	}
 	if slices.Contains(statistics, config.ECG) {

@@ -72,7 +72,7 @@ func (w policyLedger) checkTrendGroups(groups []querier.TrendGroup) {
 // authoriseTrend returns an error unless the ledger lets dr-a query the present stays of the patients.
 func (w policyLedger) authoriseTrend(ecg bool, patients ...string) error {
 	q := w.ByName(w.queryOver(24), patients...)
-	q.Statistic, q.Params = string(stat.Course), stat.Spec{Statistic: stat.Course, Signal: stat.RR, ECG: ecg}.Params()
+	q.Statistic, q.Params = string(stat.Trend), stat.Spec{Statistic: stat.Trend, Signal: stat.RR, ECG: ecg}.Params()
 	w.State.SetSubject("querier/dr-a", q)
 	for _, p := range q.Pseudonyms {
 		if stays := q.StaysOf(p); len(stays) > 0 && stays[len(stays)-1].Access == record.NoRight {

@@ -37,7 +37,7 @@ func addToWatches(c *config.Cluster, patients ...string) {
 func addToWatch(c *config.Cluster, watch, patient string) {
 	rules := slices.DeleteFunc(clinicalRules(c, watch), func(r *config.Rule) bool { return !allowsOnlyTrends(*r) })
 	if len(rules) == 0 {
-		own := grant{Querier: watch, Patients: []string{patient}, Statistics: []string{string(stat.Course)}, Grain: config.DefaultGrain}
+		own := grant{Querier: watch, Patients: []string{patient}, Statistics: []string{string(stat.Trend)}, Grain: config.DefaultGrain}
 		c.Policy = addRule(c.Policy, own.withDefaults(c.Rules(watch)), false)
 		return
 	}
@@ -46,8 +46,8 @@ func addToWatch(c *config.Cluster, watch, patient string) {
 }
 
 func allowsOnlyTrends(r config.Rule) bool {
-	isOnlyCourse := sameSet(r.Statistics, []string{string(stat.Course)})
-	return isOnlyCourse && slices.Contains(r.Signals, string(stat.RR)) && r.Grain == config.DefaultGrain
+	isOnlyTrend := sameSet(r.Statistics, []string{string(stat.Trend)})
+	return isOnlyTrend && slices.Contains(r.Signals, string(stat.RR)) && r.Grain == config.DefaultGrain
 }
 
 // watchWarnings warns of a new patient whom a policy document leaves out of a watch, whom a rule keeps

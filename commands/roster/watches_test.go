@@ -8,14 +8,14 @@ import (
 	"statnet/wire"
 )
 
-func (h *strapHome) addQuerier(id string) {
+func (h *patchHome) addQuerier(id string) {
 	h.t.Helper()
 	path := "querier/" + id
 	signedBy(h.t, h.Ledger, MemberChange{Add: []string{path + "=" + keyOf(path)}}.body, "operator/op-1")
 }
 
 // rulesNaming returns the rules in force by which a querier may query a patient by name.
-func (h *strapHome) rulesNaming(querier, patient string) (out []config.Rule) {
+func (h *patchHome) rulesNaming(querier, patient string) (out []config.Rule) {
 	for _, r := range h.State.Cluster().Rules(querier) {
 		if includes(r.Patients, []string{patient}) {
 			out = append(out, r)
@@ -25,7 +25,7 @@ func (h *strapHome) rulesNaming(querier, patient string) (out []config.Rule) {
 }
 
 func TestAnAdmissionAtTheDeskGivesEveryWatchOnlyTheTrend(t *testing.T) {
-	h := newStrapHome(t, oneOfficer, treating)
+	h := newPatchHome(t, oneOfficer, treating)
 	for _, id := range ids("watch watch-east watchman") {
 		h.addQuerier(id)
 	}
@@ -57,7 +57,7 @@ func TestEveryCommandThatAdmitsIncludesTheWatch(t *testing.T) {
 		"roster approve":               placePatients(*joining, ids("dr-a")),
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := newStrapHome(t, oneOfficer, treating)
+			h := newPatchHome(t, oneOfficer, treating)
 			h.addQuerier("watch")
 			wantLines(t, linesWith("! no ", h.mustRun(a).Changes))
 			must.Equal(t, IsWatched(h.State.Cluster(), "p-0010"), true)
@@ -70,7 +70,7 @@ func TestEveryCommandThatAdmitsIncludesTheWatch(t *testing.T) {
 }
 
 func TestARepeatedAdmissionRestoresAWatchOnlyIfAsked(t *testing.T) {
-	h := newStrapHome(t, oneOfficer, treating)
+	h := newPatchHome(t, oneOfficer, treating)
 	h.addQuerier("watch")
 	lines := h.mustRun(admitPatient("p-0010", "gw-1", nil, nil)).Changes
 	wantLines(t, linesWith("! no ", lines), "! no doctor may see p-0010, only watch")
@@ -82,7 +82,7 @@ func TestARepeatedAdmissionRestoresAWatchOnlyIfAsked(t *testing.T) {
 }
 
 func TestAnAdmissionWarnsIfADoctorsBudgetKeepsTheWatchOut(t *testing.T) {
-	h := newStrapHome(t, oneOfficer, treating+", budget: 100")
+	h := newPatchHome(t, oneOfficer, treating+", budget: 100")
 	h.addQuerier("watch")
 	shown := h.preview(admissionOf("p-0010", 1))
 	must.Equal(t, shown.IsWatched, false)

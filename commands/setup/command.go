@@ -1,7 +1,7 @@
 // Package setup implements the commands that set up a cluster: init, install, backup, restore,
 // config, version and the help topics. None of them runs a node.
 //
-//	init ──▶ roles/node/provision ──▶ DIR/*/node.yaml
+//	init ──▶ roles/operator/provision ──▶ DIR/*/node.yaml
 //	config validate|show|schema ──▶ config, roles/node/nodeconfig ──▶ a node's effective configuration
 package setup
 

@@ -1,6 +1,6 @@
 package setup
 
-import "statnet/roles/node/provision"
+import "statnet/roles/operator/provision"
 
 // initWarnings returns what is valid in a new cluster but probably not meant.
 func initWarnings(w *provision.Written) (warnings []string) {

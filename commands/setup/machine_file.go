@@ -11,8 +11,8 @@ import (
 	"statnet/config"
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
-	"statnet/roles/node/founding"
 	"statnet/roles/node/nodeconfig"
+	"statnet/roles/operator/founding"
 )
 
 // protectMachine makes sure that another machine holds the keys of this one, and that its gateways deposit. It seals a new

@@ -8,9 +8,9 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/roles/node/founding"
 	"statnet/roles/node/nodeconfig"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/founding"
+	"statnet/roles/operator/provision"
 )
 
 // placeOf returns where the node that is unpacked in folder is restored. A node of a founded machine

@@ -21,7 +21,7 @@ import (
 	"statnet/roles/gateway"
 	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/store"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -110,38 +110,38 @@ func readNode(t *testing.T, dir string) *config.Node {
 	return n
 }
 
-// assign replaces the patches in a folder. "1a 2b" gives p-1 the strap whose address ends in a, and p-2 that with b.
-func assign(t *testing.T, dir, straps string) {
+// assign replaces the patches in a folder. "1a 2b" gives p-1 the patch whose address ends in a, and p-2 that with b.
+func assign(t *testing.T, dir, pairs string) {
 	var patches []config.Patch
-	for _, s := range strings.Fields(straps) {
+	for _, s := range strings.Fields(pairs) {
 		patches = append(patches, config.Patch{ID: "patch-" + s[:1], Patient: "p-" + s[:1], Address: "c0:11:22:33:44:0" + s[1:], AddressType: "random", Profile: "polar-pmd"})
 	}
 	_, err := nodeconfig.EditPatches(filepath.Join(dir, "node.yaml"), "", func([]config.Patch) ([]config.Patch, error) { return patches, nil })
 	must.OK(t, err)
 }
 
-// strapsIn is the inverse of assign.
-func strapsIn(t *testing.T, dir string) string {
-	var straps []string
+// patchesIn is the inverse of assign.
+func patchesIn(t *testing.T, dir string) string {
+	var patches []string
 	for _, p := range readNode(t, dir).Patches {
-		straps = append(straps, p.Patient[2:]+p.Address[16:])
+		patches = append(patches, p.Patient[2:]+p.Address[16:])
 	}
-	slices.Sort(straps)
-	return strings.Join(straps, " ")
+	slices.Sort(patches)
+	return strings.Join(patches, " ")
 }
 
 // backupFile is a file of `statnet backup`.
 type backupFile struct{ path, passphrase string }
 
-func (w *depositWard) backUp(straps string) backupFile {
-	assign(w.t, w.card, straps)
+func (w *depositWard) backUp(patches string) backupFile {
+	assign(w.t, w.card, patches)
 	path, passphrase := backedUp(w.t, w.card)
 	return backupFile{path, passphrase}
 }
 
 // backUpAsReleased writes the file that d9791532 would.
-func (w *depositWard) backUpAsReleased(straps string) backupFile {
-	assign(w.t, w.card, straps)
+func (w *depositWard) backUpAsReleased(patches string) backupFile {
+	assign(w.t, w.card, patches)
 	files, err := filesOf(readNode(w.t, w.card))
 	must.OK(w.t, err)
 	path := filepath.Join(w.t.TempDir(), "gw-1.age")
@@ -167,11 +167,11 @@ func requireText(t *testing.T, text, want string) {
 	}
 }
 
-func (f backupFile) requireRestores(t *testing.T, to target, straps, source string) {
+func (f backupFile) requireRestores(t *testing.T, to target, patches, source string) {
 	t.Helper()
 	out, err := f.restore(t, to)
 	must.OK(t, err)
-	must.Equal(t, strapsIn(t, to.dir), straps)
+	must.Equal(t, patchesIn(t, to.dir), patches)
 	must.Equal(t, gateway.AwaitsAssignments(readNode(t, to.dir)), false)
 	requireText(t, out, "the assignments are those of "+source+", as of ")
 	requireText(t, out, " min ago)")
@@ -289,7 +289,7 @@ func TestARestoreCorrectsACardThatAStartHasFoundOutdated(t *testing.T) {
 
 	_, err = old.restore(t, to)
 	must.OK(t, err)
-	must.Equal(t, strapsIn(t, to.dir), "1b 2a 3c")
+	must.Equal(t, patchesIn(t, to.dir), "1b 2a 3c")
 	must.Equal(t, gateway.HasOutdatedAssignments(readNode(t, to.dir)), false)
 	must.Equal(t, string(testkit.Read(t, stored)), "recordings")
 }
@@ -303,15 +303,15 @@ func TestAPatchThatTheOldFileCannotServeIsLeftOutAndNamed(t *testing.T) {
 	w.deposit(true)
 	out, err := old.restore(t, to)
 	must.OK(t, err)
-	must.Equal(t, strapsIn(t, to.dir), "2a")
+	must.Equal(t, patchesIn(t, to.dir), "2a")
 	requireText(t, out, "p-1 is not recorded until you assign c0:11:22:33:44:0b again")
 }
 
-func TestAnOldFileDoesNotBringBackTheStrapOfAnErasedPatient(t *testing.T) {
+func TestAnOldFileDoesNotBringBackThePatchOfAnErasedPatient(t *testing.T) {
 	w := newDepositWard(t)
 	assign(t, w.card, "1a 2b")
 	notes, err := removeErased(readNode(t, w.card), gateway.Restored{Erased: []string{"p-1", "p-3"}})
 	must.OK(t, err)
 	must.Equal(t, len(notes), 1)
-	must.Equal(t, strapsIn(t, w.card), "2b")
+	must.Equal(t, patchesIn(t, w.card), "2b")
 }

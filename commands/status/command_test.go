@@ -14,7 +14,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/health"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/wardtest"
 	"statnet/wire"
 )

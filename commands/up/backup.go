@@ -20,7 +20,7 @@ import (
 	"statnet/roles/node/clock"
 	"statnet/roles/node/health"
 	"statnet/roles/node/nodeconfig"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 )
 
 // backupWait bounds the wait for an issuer's round that makes no progress. It goes on afterwards.

@@ -14,7 +14,7 @@ import (
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 )
 
 // saveKeys replaces the archive of keys in the backup.

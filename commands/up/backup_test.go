@@ -18,7 +18,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"

@@ -10,9 +10,9 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/roles/node/fleet"
 	"statnet/roles/node/health"
 	"statnet/roles/node/nodeconfig"
+	"statnet/roles/operator/fleet"
 )
 
 // runChildren runs the ward's nodes as child processes until ctx is done. A node that fails does

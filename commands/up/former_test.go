@@ -16,7 +16,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"

@@ -7,9 +7,9 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/clock"
-	"statnet/roles/node/founding"
 	"statnet/roles/node/health"
 	"statnet/roles/node/nodeconfig"
+	"statnet/roles/operator/founding"
 )
 
 // missingNodes lists the nodes that the founding put on this machine, and whose folders are gone.

@@ -58,7 +58,7 @@ func sumSpecs() (specs []stat.Spec) {
 	for _, s := range append([]stat.Statistic{stat.Variance, stat.Summary, stat.Mean}, stat.Statistics()...) {
 		for _, signal := range []stat.Signal{stat.RR, stat.HR} {
 			spec := stat.Spec{Statistic: s, Signal: signal}
-			if s != stat.Course && s != stat.Series && spec.Validate() == nil {
+			if s != stat.Trend && s != stat.Series && spec.Validate() == nil {
 				specs = append(specs, spec)
 			}
 		}
@@ -95,7 +95,7 @@ func (q query) command(rules []config.Rule) string {
 	case q.cohort != "" && len(cohortsOf(rules)) == 1 && !q.countsPatients() && !q.isResearch():
 	case q.cohort != "":
 		text += " --cohort " + q.cohort
-	case q.spec.Statistic != stat.Course || slices.ContainsFunc(rules, namesOthers):
+	case q.spec.Statistic != stat.Trend || slices.ContainsFunc(rules, namesOthers):
 		text += " --patient " + strings.Join(slices.Sorted(slices.Values(q.patients)), ",")
 	}
 	switch {
@@ -203,7 +203,7 @@ func fits(window record.Span) bool { return window.To <= window.From+maxWindow }
 // trend returns the trend of some patients' recordings, if the policy and their times allow one. It
 // ends with their last epoch, because it would report any later one as lost signal.
 func (s study) trend(rules []config.Rule, patients []string) (query, bool) {
-	q, ok := grantedQuery(rules, []stat.Spec{{Statistic: stat.Course, Signal: stat.RR}}, "", patients)
+	q, ok := grantedQuery(rules, []stat.Spec{{Statistic: stat.Trend, Signal: stat.RR}}, "", patients)
 	q.window = s.enclose(patients, record.WindowGrain)
 	// The ledger's time may still be that of the last stop.
 	isRecent := q.window.From >= fsm.HourlyBefore(&record.Query{NotAfter: s.now * 1000})

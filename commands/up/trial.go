@@ -5,8 +5,8 @@ import (
 
 	"statnet/config"
 	"statnet/ecg/synth"
-	"statnet/roles/node/provision"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
+	"statnet/roles/operator/provision"
 )
 
 // trialFile describes the ward of --synthetic, apart from its patches and policy.
@@ -40,16 +40,16 @@ func addTrialPatients(w *config.Ward) {
 	w.Policy[0].Statistics = append(w.Policy[0].Statistics, config.ECG)
 }
 
-// trialStraps is the number of spare straps of each gateway of a trial.
-const trialStraps = 2
+// trialPatches is the number of spare patches of each gateway of a trial.
+const trialPatches = 2
 
-// addTrialStraps gives each gateway spare synthetic straps, which are numbered throughout the ward. They have no history,
-// because a strap records nobody before it is lent. Only node.yaml can list them: a patch of ward.yaml needs a patient.
-func addTrialStraps(c *config.Cluster, nodes map[string]*config.Node) {
-	n := strap.None
+// addTrialPatches gives each gateway spare synthetic patches, which are numbered throughout the ward. They have no history,
+// because a patch records nobody before it is lent. Only node.yaml can list them: a patch of ward.yaml needs a patient.
+func addTrialPatches(c *config.Cluster, nodes map[string]*config.Node) {
+	n := numbered.None
 	for i, g := range c.Gateways {
 		gateway := nodes[config.RoleGateway+"/"+g.ID]
-		for range trialStraps {
+		for range trialPatches {
 			n++
 			gateway.Patches = append(gateway.Patches, config.Patch{ID: n.Label(), Patient: n.Label(), Source: provision.Synthetic(0)(i, n.Label())[0]})
 		}

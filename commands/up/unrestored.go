@@ -9,7 +9,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/nodeconfig"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 )
 
 // unrestoredText says what the former computer may have had besides its nodes, which no backup holds. created is the

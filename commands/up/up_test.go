@@ -16,7 +16,7 @@ import (
 	"statnet/roles/node"
 	"statnet/roles/node/clock"
 	"statnet/roles/node/nodeconfig"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

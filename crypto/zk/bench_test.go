@@ -76,7 +76,7 @@ func resetPeak() {
 	_ = os.WriteFile("/proc/self/clear_refs", []byte("5"), 0) // absent elsewhere
 }
 
-// peakMB is the largest resident size of this process since the reset, on Linux;
+// peakMB is the largest patient size of this process since the reset, on Linux;
 // elsewhere the Go heap.
 func peakMB() float64 {
 	b, err := os.ReadFile("/proc/self/status")

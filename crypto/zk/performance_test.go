@@ -58,7 +58,7 @@ type figure struct {
 	Evaluate       time.Duration // that part alone
 	Batch          [3]time.Duration
 	Setup, Compile time.Duration
-	LoadMB         float64 // largest resident size of a process that loads the keys of this circuit
+	LoadMB         float64 // largest patient size of a process that loads the keys of this circuit
 	PeakMB         float64 // and of the same one while it proves
 	SetupPeakMB    float64
 	Proof          int // bytes

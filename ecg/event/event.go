@@ -14,7 +14,7 @@
 //  2. Append a [Kind], and fill in its entry in names, priorities and titles. The compiler does not
 //     notice a missing entry.
 //  3. Detect the event in ecg/rhythm, and score it against labelled records with
-//     ecg/rhythm/evaluate.
+//     test/rhythm/evaluate.
 //  4. In roles/querier/report, remove it from neverAssessed, and add it to omissions for the
 //     analyses that lack it.
 //  5. Describe it in docs/reference/findings.md and docs/reference/output.md.

@@ -114,7 +114,7 @@ func spikesOf(x []float64) (spikes []deflection) {
 	return slices.DeleteFunc(spikes, func(d deflection) bool { return d.height < 0.4*tops[len(tops)*4/5] })
 }
 
-// medianCycle returns the typical course of x over a period, relative to its level. The spike is at index 1.
+// medianCycle returns the typical trend of x over a period, relative to its level. The spike is at index 1.
 func medianCycle(x []float64, spikes []deflection, period int) []float64 {
 	columns := make([][]float64, period)
 	for _, d := range spikes {

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"statnet/ecg/event"
-	"statnet/ecg/rhythm/evaluate"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
 	"statnet/test/must"
+	"statnet/test/rhythm/evaluate"
 )
 
 // openAt opens a record, and resamples it unless hz is 0 or its own rate.

@@ -11,10 +11,10 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/event"
 	"statnet/ecg/rhythm"
-	"statnet/ecg/rhythm/evaluate"
 	"statnet/test/ecgtest"
 	"statnet/test/level"
 	"statnet/test/must"
+	"statnet/test/rhythm/evaluate"
 )
 
 func TestRecordedAtrialRhythms(t *testing.T) {

@@ -103,7 +103,7 @@ func TestADismissedEpisodeGetsTheStrip(t *testing.T) {
 	}
 }
 
-// TestAStripThatPacksBadlyIsShortened around its onset, so that a course has room for it.
+// TestAStripThatPacksBadlyIsShortened around its onset, so that a trend has room for it.
 func TestAStripThatPacksBadlyIsShortened(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	trace := traceOf(t, 249, 320, func() int32 { return random.Int32N(600_000) - 300_000 }, piece(event.VentricularFibrillation, 100, 200))

@@ -7,11 +7,11 @@ import (
 	"testing"
 
 	"statnet/ecg"
-	"statnet/ecg/rhythm/evaluate"
 	"statnet/ecg/strip"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
 	"statnet/test/must"
+	"statnet/test/rhythm/evaluate"
 )
 
 // start is when a test's first sample is taken: an epoch begins.

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
-	"statnet/chain/course"
 	"statnet/chain/keys"
+	"statnet/chain/trend"
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
 	"statnet/stat"
@@ -47,7 +47,7 @@ func MeasureSingle(ctx context.Context, rows int, proofKeys *zk.Keys) (s Single,
 		return s, err
 	}
 	state := stateOf(rows)
-	m, err := stat.Encode([]stat.Totals{course.Totals(state)}, selection)
+	m, err := stat.Encode([]stat.Totals{trend.Totals(state)}, selection)
 	if err != nil {
 		return s, err
 	}
@@ -207,7 +207,7 @@ func stateOf(rows int) (s zk.State) {
 		t.Accept(rr, before)
 		before = rr
 	}
-	s = course.StateOf(1+uint32(rows/stat.EpochSeconds), t)
+	s = trend.StateOf(1+uint32(rows/stat.EpochSeconds), t)
 	s.LastTS, s.LastRR = 1, uint16(before)
 	_, _ = rand.Read(s.Rho[:])
 	return s

@@ -18,7 +18,7 @@ import (
 	"statnet/internal/host"
 	"statnet/lab/demo"
 	"statnet/roles/node"
-	"statnet/roles/node/fleet"
+	"statnet/roles/operator/fleet"
 )
 
 // Command returns `statnet bench`.

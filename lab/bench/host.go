@@ -15,7 +15,7 @@ import (
 	"statnet/config"
 	"statnet/roles/gateway"
 	"statnet/roles/node"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 )
 
 // gatewaysPerProcess limits the gateways in a shared process, since each has

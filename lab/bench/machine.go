@@ -12,7 +12,7 @@ import (
 	"statnet/internal/host"
 )
 
-// Estimates of a cluster's resident memory and disk use.
+// Estimates of a cluster's patient memory and disk use.
 const (
 	mib         = 1 << 20
 	baseMemory  = 600 * mib // verifiers, servers and the querier

@@ -14,7 +14,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/ecg"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/stat"
 	"statnet/store"
 )

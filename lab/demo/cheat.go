@@ -11,8 +11,8 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/lab/cheat"
-	"statnet/roles/node/fleet"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/fleet"
+	"statnet/roles/operator/provision"
 )
 
 // bftVerifiers is the smallest number of verifiers that tolerates one Byzantine

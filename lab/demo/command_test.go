@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"statnet/internal/cli"
-	"statnet/roles/node/fleet"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/fleet"
+	"statnet/roles/operator/provision"
 	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/wardtest"

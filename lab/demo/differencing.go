@@ -9,7 +9,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 )
 
 // A second querier, who may query only cohorts, attempts a differencing attack:

@@ -7,7 +7,7 @@ import (
 	"math"
 
 	"statnet/internal/cli"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 )
 
 // Relative tolerances between the result and the simulation, for the mean RR

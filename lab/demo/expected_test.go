@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"statnet/lab/radio/patch"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/wardtest"

@@ -18,8 +18,8 @@ import (
 	"statnet/config"
 	"statnet/lab/cheat"
 	"statnet/roles/node"
-	"statnet/roles/node/fleet"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/fleet"
+	"statnet/roles/operator/provision"
 )
 
 const (

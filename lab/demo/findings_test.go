@@ -12,7 +12,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/lab/cheat"
-	"statnet/roles/node/fleet"
+	"statnet/roles/operator/fleet"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"

@@ -13,7 +13,7 @@ import (
 	"statnet/ecg/file"
 	"statnet/internal/cli"
 	"statnet/internal/recording"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/roles/querier"
 	"statnet/stat"
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/vbauerster/mpb/v8/decor"
 
 	"statnet/crypto/zk"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 )
 
 // cacheVariable is the environment variable that overrides the folder of the

@@ -9,13 +9,13 @@ import (
 	"path/filepath"
 	"strings"
 
-	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/chain/trend"
 	"statnet/config"
 	"statnet/crypto/zk"
 	"statnet/internal/cli"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/stat"
 	"statnet/store"
 )
@@ -238,5 +238,5 @@ func stateAt(st *store.Store, patient string, q *fsm.Query, at uint64) (stat.Tot
 		return stat.Totals{}, err
 	}
 	s, err := zk.ParseState(c.State)
-	return course.Totals(s), err
+	return trend.Totals(s), err
 }

@@ -2,7 +2,7 @@ package demo
 
 import (
 	"statnet/ecg/synth"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 )
 
 // abnormalRhythms holds the rhythms of the patients with findings. The

@@ -15,8 +15,8 @@ import (
 	"statnet/ecg/synth"
 	"statnet/internal/cli"
 	"statnet/lab/cheat"
-	"statnet/roles/node/fleet"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/fleet"
+	"statnet/roles/operator/provision"
 )
 
 // The tour is what the demo shows without flags: five scenes on one screen.

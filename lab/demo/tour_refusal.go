@@ -9,8 +9,8 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/roles/node"
-	"statnet/roles/node/provision"
 	"statnet/roles/node/quorum"
+	"statnet/roles/operator/provision"
 )
 
 // submitUnchecked signs a query of the ledger as another querier and submits

@@ -14,7 +14,7 @@ import (
 	"statnet/chain/record"
 	"statnet/ecg/event"
 	"statnet/internal/cli"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/stat"
 )
 
@@ -53,7 +53,7 @@ func (o commandOutput) queryID() (id record.Hash, err error) {
 // tachycardiaOnset returns the ECG around the most urgent event of one patient's
 // trend, which must be a ventricular tachycardia.
 func (o commandOutput) tachycardiaOnset() ([]int32, error) {
-	var trends []stat.PatientCourse
+	var trends []stat.PatientTrend
 	if err := o.decode("value", &trends); err != nil {
 		return nil, err
 	}

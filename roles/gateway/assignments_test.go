@@ -14,15 +14,15 @@ import (
 	"statnet/test/testkit"
 )
 
-// strapEntry returns the entry of a Bluetooth patch whose address ends in a hexadecimal digit.
-func strapEntry(id, patient, digit string) config.Patch {
+// patchEntry returns the entry of a Bluetooth patch whose address ends in a hexadecimal digit.
+func patchEntry(id, patient, digit string) config.Patch {
 	return config.Patch{ID: id, Patient: patient, Address: "c0:11:22:33:44:0" + digit, AddressType: "random", Profile: "polar-pmd"}
 }
 
-// The list of a gateway before and after a strap has passed from p-0001 to p-0002.
+// The list of a gateway before and after a patch has passed from p-0001 to p-0002.
 var (
-	beforeSwap = []config.Patch{strapEntry("patch-1", "p-0001", "a")}
-	afterSwap  = []config.Patch{strapEntry("patch-1", "p-0001", "b"), strapEntry("patch-2", "p-0002", "a")}
+	beforeSwap = []config.Patch{patchEntry("patch-1", "p-0001", "a")}
+	afterSwap  = []config.Patch{patchEntry("patch-1", "p-0001", "b"), patchEntry("patch-2", "p-0002", "a")}
 )
 
 func TestARestoreHasTheAssignmentsOfTheLastDeposit(t *testing.T) {
@@ -107,7 +107,7 @@ func restoredOn(t *testing.T, n *config.Node, deposited Assignments) []config.Pa
 }
 
 func TestAnOldImageCannotOvertakeTheDeposits(t *testing.T) {
-	unrelated := []config.Patch{strapEntry("patch-3", "p-0003", "c")}
+	unrelated := []config.Patch{patchEntry("patch-3", "p-0003", "c")}
 	for name, c := range map[string]struct {
 		hasRevision, isBackedUp bool
 		added, want             []config.Patch
@@ -133,7 +133,7 @@ func TestAnOldImageCannotOvertakeTheDeposits(t *testing.T) {
 }
 
 func TestAnOutdatedCardKeepsDepositingTheFetchedList(t *testing.T) {
-	unrelated := []config.Patch{strapEntry("patch-3", "p-0003", "c")}
+	unrelated := []config.Patch{patchEntry("patch-3", "p-0003", "c")}
 	for name, hasRevision := range map[string]bool{"of d9791532": false, "of this build": true} {
 		t.Run(name, func(t *testing.T) {
 			n, deposited := oldImage(t, hasRevision)
@@ -151,7 +151,7 @@ func TestAnOutdatedCardKeepsDepositingTheFetchedList(t *testing.T) {
 			must.Equal(t, HasOutdatedAssignments(n), true)
 
 			g := startedOn(n)
-			corrected := append(slices.Clone(unrelated), strapEntry("patch-7", "p-0001", "b"), strapEntry("patch-8", "p-0002", "a"))
+			corrected := append(slices.Clone(unrelated), patchEntry("patch-7", "p-0001", "b"), patchEntry("patch-8", "p-0002", "a"))
 			g.assigned.set(corrected)
 			must.Equal(t, g.hasOutdatedAssignments(), false)
 			must.Equal(t, offer(g, nil).Patches, corrected)
@@ -173,8 +173,8 @@ func TestChangesDuringARestoreOutrankTheDeposits(t *testing.T) {
 	for name, c := range map[string]struct{ edited, want []config.Patch }{
 		"none":                     {beforeSwap, afterSwap},
 		"a strap is taken off":     {nil, afterSwap[1:]},
-		"a patient gets another":   {[]config.Patch{strapEntry("patch-1", "p-0001", "c")}, []config.Patch{afterSwap[1], strapEntry("patch-1", "p-0001", "c")}},
-		"a strap has a new wearer": {append(beforeSwap[:1:1], strapEntry("patch-2", "p-0003", "B")), []config.Patch{afterSwap[1], strapEntry("patch-3", "p-0003", "B")}},
+		"a patient gets another":   {[]config.Patch{patchEntry("patch-1", "p-0001", "c")}, []config.Patch{afterSwap[1], patchEntry("patch-1", "p-0001", "c")}},
+		"a strap has a new wearer": {append(beforeSwap[:1:1], patchEntry("patch-2", "p-0003", "B")), []config.Patch{afterSwap[1], patchEntry("patch-3", "p-0003", "B")}},
 	} {
 		t.Run(name, func(t *testing.T) { must.Equal(t, rebasePatches(beforeSwap, c.edited, afterSwap), c.want) })
 	}

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"statnet/chain/course"
 	"statnet/chain/record"
+	"statnet/chain/trend"
 	"statnet/crypto/zk"
 	"statnet/ecg"
 	"statnet/ecg/wfdb"
@@ -41,8 +41,8 @@ func sameSums(t *testing.T, st *store.Store) (epochs int, s zk.State) {
 		}
 		added, err := st.Window(patient, next, next+1)
 		must.OK(t, err)
-		if want.Add(added); course.Totals(end) != withoutAll(want) {
-			t.Fatalf("epoch %d: the state has %+v, the prefix sums are %+v", next, course.Totals(end), want)
+		if want.Add(added); trend.Totals(end) != withoutAll(want) {
+			t.Fatalf("epoch %d: the state has %+v, the prefix sums are %+v", next, trend.Totals(end), want)
 		}
 		if int64(end.LastTS) != e.End.At/1000 || int32(end.LastRR) != e.End.RR {
 			t.Fatalf("epoch %d: the state ends at %d with %d, the chain at %+v", next, end.LastTS, end.LastRR, e.End)
@@ -141,7 +141,7 @@ func TestPlaintextIsTheOneOfStat(t *testing.T) {
 	_, end := sameSums(t, storeOf(t, listOf(3000)))
 	for j := range 16 {
 		for _, sel := range []stat.Selection{1 | 1<<j, 0xffff} {
-			totals := course.Totals(end)
+			totals := trend.Totals(end)
 			want, err := stat.Encode([]stat.Totals{totals, totals}, sel)
 			must.OK(t, err)
 			got, err := zk.Plaintext(uint64(sel), []zk.State{{}, {}}, []zk.State{end, end})

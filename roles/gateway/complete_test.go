@@ -6,9 +6,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/chain/trend"
 	"statnet/config"
 	"statnet/roles/gateway/intake"
 	"statnet/store"
@@ -86,9 +86,9 @@ func TestSumsWaitForTheCeremony(t *testing.T) {
 // TestATrendIsAnsweredDuringTheCeremony covers the query on which notices depend. Another patient's file is
 // being imported, too.
 func TestATrendIsAnsweredDuringTheCeremony(t *testing.T) {
-	var key *course.Key
+	var key *trend.Key
 	w := newWorldOf(t, fsmtest.Options{Statistics: "course"}, func(w *gatewayUnderTest, cfg *Config, q *record.Query) {
-		cfg.AutomaticProofs, cfg.Created, key = true, endOf(firstEpoch), askCourse(w, q)
+		cfg.AutomaticProofs, cfg.Created, key = true, endOf(firstEpoch), askTrend(w, q)
 	})
 	w.collector = fakeCollector{collector: w.collector, status: intake.Status{Patches: []intake.PatchStatus{
 		{Patient: patient, State: intake.Running}, {Patient: "p-0002", File: true, State: intake.Running}}}}

@@ -13,7 +13,7 @@ import (
 	"statnet/roles/gateway/intake"
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/store"
 	"statnet/test/must"
 	"statnet/test/testkit"

@@ -20,7 +20,7 @@ import (
 	"statnet/internal/disk"
 	"statnet/roles/gateway/intake"
 	"statnet/roles/node"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/store"
 	"statnet/test/must"
 	"statnet/test/testkit"

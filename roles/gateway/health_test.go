@@ -57,7 +57,7 @@ func TestFault(t *testing.T) {
 }
 
 // A querier doubts the dates of a gateway that may be a study's.
-func TestAWardWithoutAResidentStillRecordsLive(t *testing.T) {
+func TestAWardWithoutAPatientStillRecordsLive(t *testing.T) {
 	for name, c := range map[string]struct {
 		patches          []intake.PatchStatus
 		isResearch, want bool

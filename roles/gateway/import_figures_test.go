@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"statnet/chain/course"
 	"statnet/chain/record"
+	"statnet/chain/trend"
 	ecgcommand "statnet/commands/ecg"
 	"statnet/config"
 	"statnet/ecg/event"
@@ -115,10 +115,10 @@ func (w *gatewayUnderTest) acceptAll(t *testing.T) {
 	}
 }
 
-func (w *gatewayUnderTest) queryTrend(t *testing.T) stat.PatientCourse {
-	var key *course.Key
-	w.ask(studyEpoch, func(q *record.Query) { key = askCourse(w, q) })
-	return course.Describe(patient, "gw-1", endOf(studyEpoch-1), endOf(firstEpoch), w.opened(t, key, w.answered(t)))
+func (w *gatewayUnderTest) queryTrend(t *testing.T) stat.PatientTrend {
+	var key *trend.Key
+	w.ask(studyEpoch, func(q *record.Query) { key = askTrend(w, q) })
+	return trend.Describe(patient, "gw-1", endOf(studyEpoch-1), endOf(firstEpoch), w.opened(t, key, w.answered(t)))
 }
 
 // queryStudy computes a result from the sums that the gateway would encrypt.
@@ -208,7 +208,7 @@ func (f *fileFigures) checkSummary(t *testing.T, got stat.Result) {
 	f.checkRate(t, member("heart_rate"))
 }
 
-func (f *fileFigures) checkTrend(t *testing.T, got stat.PatientCourse) {
+func (f *fileFigures) checkTrend(t *testing.T, got stat.PatientTrend) {
 	must.Equal(t, got.Beats, f.N+f.rejected)
 	f.checkVariability(t, numberOf(got.RRMean), numberOf(got.RRVariance), numberOf(got.RRRMSSD), numberOf(got.RRPNN50))
 	f.checkObserved(t, got.RecordedSeconds)

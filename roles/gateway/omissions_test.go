@@ -124,7 +124,7 @@ func TestWhatShowsALostDiskWithoutProofs(t *testing.T) {
 		}
 	}
 	trend := func(l *fsmtest.Ledger) {
-		id := l.Ask(l.ByName(fsmtest.Asking(l.QueryRecord(), stat.Course, 0), "p-0001"))
+		id := l.Ask(l.ByName(fsmtest.Asking(l.QueryRecord(), stat.Trend, 0), "p-0001"))
 		l.Settle(id, l.Replies(id))
 	}
 	lost := []string{"p-0001 lost 0-2", "p-0002 lost 0-3"}

@@ -9,12 +9,12 @@ import (
 	"statnet/roles/node/health"
 )
 
-// patchStates returns the state of each patient whom the gateway holds or has a patch for, and of each free strap.
+// patchStates returns the state of each patient whom the gateway holds or has a patch for, and of each free patch.
 func (g *Gateway) patchStates() (out []health.PatchState) {
 	l := &g.lending
 	l.mu.Lock()
 	l.dateNoLaterThan(g.reportTime())
-	status, loans, withheld, free := g.collector.Status(), maps.Clone(l.loans), l.withheld, l.freeStraps()
+	status, loans, withheld, free := g.collector.Status(), maps.Clone(l.loans), l.withheld, l.freePatches()
 	l.mu.Unlock()
 	ids := slices.Clone(g.assignedIDs())
 	patches := map[string]intake.PatchStatus{}
@@ -47,7 +47,7 @@ func (g *Gateway) patchStates() (out []health.PatchState) {
 			s.MadeUp = p.Synthetic
 		}
 		if lent, ok := loans[id]; ok {
-			s.Patch, s.Strap, s.LentSince = lent.strap.Label(), lent.strap, lent.since
+			s.Patch, s.Number, s.LentSince = lent.patch.Label(), lent.patch, lent.since
 		}
 		if why := g.committer.abandonCause(latest[id]); why != nil && !s.Waits() && s.Withheld == "" {
 			s.State = health.OmittedPrefix + why.Error()
@@ -61,15 +61,15 @@ func (g *Gateway) patchStates() (out []health.PatchState) {
 	return append(out, free...)
 }
 
-// freeStraps returns the states of the stock straps that record nobody, by number. The caller holds the lock.
-func (l *lending) freeStraps() (out []health.PatchState) {
+// freePatches returns the states of the numbered patches that record nobody, by number. The caller holds the lock.
+func (l *lending) freePatches() (out []health.PatchState) {
 	free := maps.Clone(l.stock)
 	for _, lent := range l.loans {
-		delete(free, lent.strap)
+		delete(free, lent.patch)
 	}
 	waiting := intake.PatchStatus{State: intake.Waiting}.Summary()
 	for _, n := range slices.Sorted(maps.Keys(free)) {
-		out = append(out, health.PatchState{Patient: n.Label(), Patch: n.Label(), Strap: n, State: waiting, MadeUp: intake.IsSynthetic(free[n])})
+		out = append(out, health.PatchState{Patient: n.Label(), Patch: n.Label(), Number: n, State: waiting, MadeUp: intake.IsSynthetic(free[n])})
 	}
 	return out
 }

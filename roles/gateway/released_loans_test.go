@@ -9,7 +9,7 @@ import (
 	"statnet/test/released"
 )
 
-// TestAReleasedLoanStaysConfirmed opens the store of a gateway of d79b8f2c, which has lent strap 7.
+// TestAReleasedLoanStaysConfirmed opens the store of a gateway of d79b8f2c, which has lent patch 7.
 func TestAReleasedLoanStaysConfirmed(t *testing.T) {
 	dir := released.Unpack(t, "../../testdata/released-d79b8f2c.tar.gz")
 	s, err := store.Open(filepath.Join(dir, "study/cluster/gw-1/data/gateway.db"), store.Options{})
@@ -18,5 +18,5 @@ func TestAReleasedLoanStaysConfirmed(t *testing.T) {
 
 	got, err := s.ConfirmedLoans()
 	must.OK(t, err)
-	must.Equal(t, got, store.LoanSet{loan{strap: 7}.digest("p-0006"): true})
+	must.Equal(t, got, store.LoanSet{loan{patch: 7}.digest("p-0006"): true})
 }

@@ -15,7 +15,7 @@ import (
 	"statnet/config"
 	"statnet/ecg"
 	"statnet/roles/node/backup"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/store"
 	"statnet/test/must"
 	"statnet/test/released"
@@ -95,7 +95,7 @@ func restoreReleasedGateway(t *testing.T, commit, patient string) {
 	must.Equal(t, state.Count, uint64(out.Deposits))
 }
 
-// TestReleasedAssignmentsFollowTheirRevisions reads the assignments of 4ae13a3c. Its gateway got strap 8 after the backup
+// TestReleasedAssignmentsFollowTheirRevisions reads the assignments of 4ae13a3c. Its gateway got patch 8 after the backup
 // file was written, so the last deposit has the newer list, which is that of the former card.
 func TestReleasedAssignmentsFollowTheirRevisions(t *testing.T) {
 	dir := released.Unpack(t, "../../testdata/released-4ae13a3c-no-proofs.tar.gz")
@@ -121,8 +121,8 @@ func TestReleasedAssignmentsFollowTheirRevisions(t *testing.T) {
 	must.Equal(t, deposited.isNewerThan(*inFile), true)
 }
 
-// TestAReleasedCardResumesItsLoan opens the card of a gateway of 4ae13a3c, whose ward's status said "p-0002 has strap 7,
-// strap 8 is free". Its store shows that the policy was current, so the loan would begin without the verifiers.
+// TestAReleasedCardResumesItsLoan opens the card of a gateway of 4ae13a3c, whose ward's status said "p-0002 has patch 7,
+// patch 8 is free". Its store shows that the policy was current, so the loan would begin without the verifiers.
 func TestAReleasedCardResumesItsLoan(t *testing.T) {
 	dir := filepath.Join(released.Unpack(t, "../../testdata/released-4ae13a3c-no-proofs.tar.gz"), "cluster/gw-1")
 	card, err := config.ReadNode(filepath.Join(dir, "node.yaml"))
@@ -139,9 +139,9 @@ func TestAReleasedCardResumesItsLoan(t *testing.T) {
 		must.Equal(t, isPolicyOf(s, caughtUp), true)
 		own, stock := splitEntries(s.Cluster(), card.Patches)
 		must.Equal(t, len(own), 0)
-		must.Equal(t, stock, map[strap.Number]config.Patch{7: card.Patches[0], 8: card.Patches[1]})
+		must.Equal(t, stock, map[numbered.Patch]config.Patch{7: card.Patches[0], 8: card.Patches[1]})
 		loans, withheld := planLoans(s.Cluster(), card.ID, own, stock)
-		must.Equal(t, loans, map[string]loan{"p-0002": {strap: 7, entry: stock[7]}})
+		must.Equal(t, loans, map[string]loan{"p-0002": {patch: 7, entry: stock[7]}})
 		must.Equal(t, len(withheld), 0)
 	})
 }

@@ -14,7 +14,7 @@ import (
 	"statnet/internal/disk"
 	"statnet/roles/gateway/intake"
 	"statnet/roles/node/nodeconfig"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 )
 
 // A restore installs the node.yaml of a backup file before it can ask for the deposits. Until it has compared the two, the
@@ -213,7 +213,7 @@ func adviseOnWearers(patches []config.Patch) string {
 	const correct = "has changed its wearer since, correct that before the start: sudo statnet patch assign PATIENT ADDRESS --reassign\n"
 	const stock = "Stock straps need no correction, because the policy says who wears them.\n"
 	own := slices.DeleteFunc(slices.Clone(patches), func(p config.Patch) bool {
-		_, isLabel := strap.FromLabel(p.Patient)
+		_, isLabel := numbered.FromLabel(p.Patient)
 		return isLabel
 	})
 	if ReadsOnlyFiles(patches) {

@@ -19,7 +19,7 @@ import (
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/store"
 	"statnet/test/must"
 	"statnet/test/testkit"

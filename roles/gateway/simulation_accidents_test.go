@@ -24,7 +24,7 @@ var accidents = []struct {
 	name   string
 	happen func(w *accidentWard)
 }{
-	{"a swapped strap", (*accidentWard).swapStraps},
+	{"a swapped strap", (*accidentWard).swapPatches},
 	{"a damaged heartbeat", func(w *accidentWard) { w.damage("beats") }},
 	{"a damaged end", func(w *accidentWard) { w.damage("closed") }},
 	{"an empty deposit", func(w *accidentWard) { w.alterDeposit(func([]byte) []byte { return nil }) }},
@@ -109,7 +109,7 @@ func newAccidentWard(t *testing.T, c scenario) *accidentWard {
 	return w
 }
 
-func (w *accidentWard) swapStraps() {
+func (w *accidentWard) swapPatches() {
 	w.patches = slices.Clone(w.patches)
 	w.patches[0].Patient, w.patches[1].Patient = w.patches[1].Patient, w.patches[0].Patient
 }

@@ -104,16 +104,16 @@ func TestASnapshotUndoesNoErasureSilently(t *testing.T) {
 }
 
 func TestARestoreLeavesTheEpochsOfALaterFileOpen(t *testing.T) {
-	file, strap := config.Source{File: "a.txt"}, config.Source{}
+	file, patch := config.Source{File: "a.txt"}, config.Source{}
 	for name, c := range map[string]struct {
 		own, other config.Source
 		isListed   bool
 		isOpen     bool
 	}{
-		"her file":                    {file, strap, true, true},
-		"her strap":                   {strap, file, true, false},
+		"her file":                    {file, patch, true, true},
+		"her strap":                   {patch, file, true, false},
 		"no entry beside only files":  {file, file, false, true},
-		"no entry beside other kinds": {file, strap, false, false},
+		"no entry beside other kinds": {file, patch, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onCardWard(t, func(w *cardWard, g *simGateway) {

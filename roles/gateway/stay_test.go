@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"statnet/chain/course"
 	"statnet/chain/record"
+	"statnet/chain/trend"
 	"statnet/config"
 	"statnet/ecg/strip"
 	"statnet/store"
@@ -89,12 +89,12 @@ func TestTheBeatlessHourEndsWithTheStay(t *testing.T) {
 	})
 }
 
-func TestACourseCoversOnlyTheSegments(t *testing.T) {
+func TestATrendCoversOnlyTheSegments(t *testing.T) {
 	onAWard(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.twoStays(t)
-		var key *course.Key
+		var key *trend.Key
 		w.ask(firstEpoch+2, func(q *record.Query) {
-			key = askCourse(w, q)
+			key = askTrend(w, q)
 			w.ledger.l.ByName(q, "p-0002")
 		})
 		a, wrong := w.judged(t)

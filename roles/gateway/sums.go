@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"sort"
 
-	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/chain/trend"
 	"statnet/crypto/zk"
 	"statnet/stat"
 	"statnet/store"
@@ -20,11 +20,11 @@ type contribution struct {
 	member
 	fsm.Bound // the span and, with proofs, the commitments that are opened
 	window    stat.Totals
-	lacksAll  bool           // the store has not counted all intervals for some beats of window
-	cells     []stat.Totals  // one per cell of a profile
-	recorded  []record.Span  // the time with heartbeats, if the answer declares it
-	points    []course.Point // of a course
-	noted     bool           // a course has an epoch with notes
+	lacksAll  bool          // the store has not counted all intervals for some beats of window
+	cells     []stat.Totals // one per cell of a profile
+	recorded  []record.Span // the time with heartbeats, if the answer declares it
+	points    []trend.Point // of a trend
+	noted     bool          // a trend has an epoch with notes
 }
 
 // add merges the contribution of a later segment into x.
@@ -191,10 +191,10 @@ func (g *Gateway) readSpan(q *fsm.Query, s stay, b fsm.Bound) (x contribution, e
 	x.window, x.lacksAll = whole.Totals, whole.LacksAll
 	switch {
 	case err != nil || b.Span.Empty():
-	case q.Course() && q.Proven():
+	case q.Trend() && q.Proven():
 		x.points, err = g.committedPoints(q, x)
 		x.noted = true
-	case q.Course():
+	case q.Trend():
 		x.points, x.noted, err = g.closedPoints(s, b.Span)
 	case q.Declares():
 		var runs []store.Run
@@ -211,7 +211,7 @@ func (g *Gateway) committedSums(m member, b fsm.Bound) (t stat.Totals, err error
 	if err != nil {
 		return t, err
 	}
-	return course.Totals(end).Sub(course.Totals(start))
+	return trend.Totals(end).Sub(trend.Totals(start))
 }
 
 // boundStates returns the two states of a patient that an answer proof opens.

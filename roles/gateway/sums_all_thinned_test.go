@@ -24,7 +24,7 @@ func addBigeminyAndNoise(b *store.PatientBatch, epoch int64, intervals int) (end
 	return end
 }
 
-// The strap sends noise after a pure bigeminy, so the only row of the thinned hour lies behind her beats.
+// The patch sends noise after a pure bigeminy, so the only row of the thinned hour lies behind her beats.
 // An audited query skips that row, and must not take its intervals for absent.
 func TestAllIntervalsOfAThinnedHourAreCountedOrDeclined(t *testing.T) {
 	const hour, intervals = (firstEpoch/12 + 2) * 12, 100

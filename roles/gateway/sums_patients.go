@@ -10,7 +10,7 @@ import (
 
 // The statistic patients covers exactly the recorded epochs, which have a beat in a good signal, accepted
 // or not. A gateway with proofs commits to the sums of these epochs alone, and disclosure control knows
-// only them. A pure bigeminy is therefore in an individual-level answer, and a strap that sends only noise is in none.
+// only them. A pure bigeminy is therefore in an individual-level answer, and a patch that sends only noise is in none.
 
 // recordedBeats returns a patient's sums over her recorded epochs, whether or not the answer declares them.
 // The noise of other epochs would make her heart rate and her rejected share differ from the proven ones.

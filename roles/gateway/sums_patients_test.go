@@ -158,7 +158,7 @@ func recordingOf(epochs ...epochOfBeats) store.PatientBatch {
 	return b
 }
 
-// mixedRecordings has a sinus rhythm and a pure bigeminy, each with noise, and a strap with noise alone.
+// mixedRecordings has a sinus rhythm and a pure bigeminy, each with noise, and a patch with noise alone.
 func mixedRecordings() store.Batch {
 	return store.Batch{"p-0001": recordingOf(sinus, sinus, noise), "p-0002": recordingOf(noise, bigeminy, noise), "p-0003": recordingOf(noise, noise)}
 }

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/chain/trend"
 	"statnet/crypto/zk"
 	"statnet/test/must"
 )
@@ -42,11 +42,11 @@ func (w *gatewayUnderTest) storedStates(t *testing.T, epochs int64) (states []zk
 	return states
 }
 
-// expectCourse requires a trend from an epoch on that opens the accepted commitments, and returns it.
-func (w *gatewayUnderTest) expectCourse(t *testing.T, from int64) course.Course {
+// expectTrend requires a trend from an epoch on that opens the accepted commitments, and returns it.
+func (w *gatewayUnderTest) expectTrend(t *testing.T, from int64) trend.Trend {
 	t.Helper()
-	var key *course.Key
-	w.ask(from, func(q *record.Query) { key = askCourse(w, q) })
+	var key *trend.Key
+	w.ask(from, func(q *record.Query) { key = askTrend(w, q) })
 	a, err := w.judged(t)
 	must.OK(t, err)
 	c := w.opened(t, key, a)
@@ -88,7 +88,7 @@ func TestNoEpochIsLostWhenTheKeysChangeToTheThirdSystem(t *testing.T) {
 				must.Equal(t, slices.ContainsFunc(w.samples(), func(s *record.Sample) bool { return len(s.Anew) > 0 }), false)
 
 				w.expectAnswer(t, 2, 0, 0)
-				points := w.expectCourse(t, firstEpoch).Points
+				points := w.expectTrend(t, firstEpoch).Points
 				must.Equal(t, len(points), 4)
 				must.Equal(t, points[3].State, states[2])
 			})
@@ -102,7 +102,7 @@ func TestOldKeysKeepTheirEncodingsUnderVersion8(t *testing.T) {
 		w.upgradeTo8()
 		w.accept(t, 1)
 		must.Equal(t, w.storedStates(t, 3)[2].All, zk.Moments{})
-		must.Equal(t, len(w.expectCourse(t, firstEpoch).Points), 4)
+		must.Equal(t, len(w.expectTrend(t, firstEpoch).Points), 4)
 		must.Equal(t, w.sizeOfAnswer(t), 108_592)
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"statnet/chain"
 	"statnet/internal/disk"
 	"statnet/roles/node"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

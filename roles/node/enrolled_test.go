@@ -18,7 +18,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/roles/node"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

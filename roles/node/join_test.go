@@ -19,7 +19,7 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/roles/node"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/roles/verifier"
 	"statnet/test/must"
 	"statnet/test/wardtest"

@@ -9,7 +9,7 @@ import (
 
 	"statnet/config"
 	"statnet/roles/node/backup"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"

@@ -23,7 +23,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/node/clock"
 	"statnet/roles/node/metrics"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

@@ -12,7 +12,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/zk"
 	"statnet/roles/node"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"

@@ -15,7 +15,7 @@ import (
 	"statnet/test/testkit"
 
 	"statnet/chain"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/must"
 )
 

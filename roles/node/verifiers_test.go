@@ -13,8 +13,8 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/roles/node"
-	"statnet/roles/node/provision"
 	"statnet/roles/node/quorum"
+	"statnet/roles/operator/provision"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 	"statnet/wire"

@@ -16,7 +16,6 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/roles/node/nodeconfig"
-	"statnet/roles/node/provision"
 )
 
 // adviceTimeout limits the time for which a command waits for the roster of a real ward, which only improves its advice.
@@ -117,7 +116,7 @@ func (w Ward) TrialQuerier() (*config.Node, bool) {
 
 // IsSetUpAsTrial reports whether the ward was created as a trial, and only this computer can reach it. It needs no roster.
 func (w Ward) IsSetUpAsTrial() bool {
-	created, err := config.ReadWard(filepath.Join(w.Dir, nodeconfig.ClusterDir, provision.WardFile))
+	created, err := config.ReadWard(filepath.Join(w.Dir, nodeconfig.ClusterDir, "ward.yaml"))
 	if err != nil || !created.IsTrial() {
 		return false
 	}
@@ -143,7 +142,7 @@ func (w Ward) members(role string) []config.Member {
 
 // folderOf returns the configuration in a member's folder, and reports whether that folder has the member's key.
 func (w Ward) folderOf(m config.Member) (*config.Node, bool) {
-	n, err := config.ReadNode(filepath.Join(w.Dir, nodeconfig.ClusterDir, m.ID, provision.NodeFile))
+	n, err := config.ReadNode(filepath.Join(w.Dir, nodeconfig.ClusterDir, m.ID, "node.yaml"))
 	if err != nil {
 		return nil, false
 	}
@@ -152,5 +151,5 @@ func (w Ward) folderOf(m config.Member) (*config.Node, bool) {
 }
 
 func (w Ward) operatorFile() string {
-	return filepath.Join(w.Dir, nodeconfig.OperatorLink, provision.NodeFile)
+	return filepath.Join(w.Dir, nodeconfig.OperatorLink, "node.yaml")
 }

@@ -23,7 +23,7 @@ func (a Request) RuleAmong(c *config.Cluster, rules []config.Rule) (config.Rule,
 	}
 	cohort, isCohort := c.Cohort(a.Cohort)
 	switch {
-	case spec.Statistic == stat.Course:
+	case spec.Statistic == stat.Trend:
 		return rules[i], !isCohort
 	case spec.Statistic == stat.Patients && isCohort:
 		isUnnamed := func(p string) bool {
@@ -43,7 +43,7 @@ func (q *Querier) allowedQuery() failure.Allowed {
 				ask := Request{Spec: stat.Spec{Statistic: stat.Statistic(statistic), Signal: stat.Signal(signal)}, Purpose: r.Purpose}
 				example := failure.Allowed{Querier: q.ID, Statistic: statistic, Signal: signal, Purpose: r.Purpose}
 				switch named := patientsOf(r); {
-				case len(r.Cohorts) > 0 && ask.Spec.Statistic != stat.Course:
+				case len(r.Cohorts) > 0 && ask.Spec.Statistic != stat.Trend:
 					ask.Cohort, example.Cohort = r.Cohorts[0], r.Cohorts[0]
 				case len(named) > 0:
 					ask.Patients, example.Patient = named[:1], named[0]
@@ -75,7 +75,7 @@ func (q *Querier) storedResultOf(rec *record.Query) record.Hash {
 
 // neededGrant returns the right that would allow a query.
 func (q *Querier) neededGrant(ask Request) failure.Grant {
-	g := failure.Grant{Querier: q.ID, Spec: ask.Spec, ByName: len(ask.Patients) > 0 || ask.Spec.Statistic == stat.Course}
+	g := failure.Grant{Querier: q.ID, Spec: ask.Spec, ByName: len(ask.Patients) > 0 || ask.Spec.Statistic == stat.Trend}
 	if g.ByName {
 		g.Former = slices.ContainsFunc(ask.Patients, q.isFormerPatient)
 		unknown := func(p string) bool { _, ok := q.Cluster.GatewayOf(p); return !ok }

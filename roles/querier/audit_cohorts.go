@@ -8,7 +8,7 @@ import (
 
 	"statnet/chain/receipt"
 	"statnet/chain/record"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 )
 
 // cohortsOfPatient is the kind of member that [compareCohorts] compares.
@@ -17,7 +17,7 @@ const cohortsOfPatient = "value/*/cohorts"
 // cohortsInReceipt is [Querier.cohortsByPatient] for the policies that a receipt has.
 func cohortsInReceipt(checked *receipt.Report) map[record.Pseudonym][]string {
 	cohorts := map[record.Pseudonym][]string{}
-	for _, c := range strap.Cohorts(checked.Cluster()) {
+	for _, c := range numbered.Cohorts(checked.Cluster()) {
 		for _, p := range checked.CohortMembers(c.ID) {
 			if !slices.Contains(cohorts[p], c.ID) {
 				cohorts[p] = append(cohorts[p], c.ID)

@@ -36,7 +36,7 @@ func TestTheAuditOfAnHonestTrendAfterItsCohortsChanged(t *testing.T) {
 			m.Change(func(l *fsmtest.Ledger) { ward = queriertest.TreatAll(l) })
 			setCohorts(first)
 			setCohorts(tt.atQuery)
-			a, err := q.Run(t.Context(), courseAsk(q, "p-0001", "p-0003"))
+			a, err := q.Run(t.Context(), trendAsk(q, "p-0001", "p-0003"))
 			must.OK(t, err)
 
 			setCohorts(tt.atReceipt)

@@ -86,7 +86,7 @@ func studiesToFreeze() map[string]study {
 		// Since protocol version 8, these statistics also have the sums of all intervals.
 		"variance, all intervals": {spec: rr(stat.Variance)},
 		"stddev, all intervals":   {spec: rr(stat.StdDev)},
-		"course, all intervals":   {spec: rr(stat.Course)},
+		"course, all intervals":   {spec: rr(stat.Trend)},
 	}
 	for _, s := range stat.Statistics() {
 		spec := rr(s)
@@ -167,7 +167,7 @@ func variedEpoch(mean int32) stat.Totals {
 }
 
 func (s study) archive(t *testing.T) []byte {
-	if s.spec.Statistic == stat.Course {
+	if s.spec.Statistic == stat.Trend {
 		q := querierOf(t, queriertest.NewTrends(t, true).Cluster)
 		ask := lastHour(q)
 		ask.Spec, q.Proofs = s.spec, acceptingKeys

@@ -23,7 +23,7 @@ func (a Request) HasWindow() bool { return !a.From.IsZero() || !a.To.IsZero() }
 
 // MayOmitWindow reports whether the request can do without a window, if a rule for research allows it.
 func (a Request) MayOmitWindow() bool {
-	isOneSum := !slices.Contains([]stat.Statistic{stat.Course, stat.Profile, series}, a.Spec.Statistic)
+	isOneSum := !slices.Contains([]stat.Statistic{stat.Trend, stat.Profile, series}, a.Spec.Statistic)
 	return isOneSum && len(a.Patients) == 0 && (a.Purpose == "" || a.Purpose == purposeResearch)
 }
 

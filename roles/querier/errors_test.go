@@ -8,7 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/roles/querier/explain"
 	"statnet/test/must"
 	"statnet/test/wardtest"

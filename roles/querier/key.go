@@ -1,22 +1,22 @@
 package querier
 
 import (
-	"statnet/chain/course"
+	"statnet/chain/trend"
 	"statnet/crypto/he"
 	"statnet/stat"
 )
 
 // resultKey is the one-time key pair of a query. It decrypts either the key-switched aggregate or,
-// for a course, the states that gateways have sealed. Exactly one field is set.
+// for a trend, the states that gateways have sealed. Exactly one field is set.
 type resultKey struct {
-	sum    *he.QuerierKey
-	course *course.Key
+	sum   *he.QuerierKey
+	trend *trend.Key
 }
 
 // newKey generates the one-time key of a query under a generation of the collective key.
 func (q *Querier) newKey(s stat.Statistic, generation uint64) (k resultKey, err error) {
-	if s == stat.Course {
-		k.course, err = course.NewKey()
+	if s == stat.Trend {
+		k.trend, err = trend.NewKey()
 	} else {
 		k.sum, err = q.HE.NewQuerierKey(generation)
 	}
@@ -25,8 +25,8 @@ func (q *Querier) newKey(s stat.Statistic, generation uint64) (k resultKey, err 
 
 // restoreKey parses what [resultKey.secret] has returned.
 func (q *Querier) restoreKey(s stat.Statistic, generation uint64, secret []byte) (k resultKey, err error) {
-	if s == stat.Course {
-		k.course, err = course.ParseKey(secret)
+	if s == stat.Trend {
+		k.trend, err = trend.ParseKey(secret)
 	} else {
 		k.sum, err = q.HE.RestoreQuerierKey(generation, secret)
 	}
@@ -35,20 +35,20 @@ func (q *Querier) restoreKey(s stat.Statistic, generation uint64, secret []byte)
 
 // public returns the encoded public key. The QUERY contains its SHA-256, and verifiers store it.
 func (k resultKey) public() []byte {
-	if k.course != nil {
-		return k.course.Public()
+	if k.trend != nil {
+		return k.trend.Public()
 	}
 	return k.sum.Public().Blob()
 }
 
 func (k resultKey) secret() ([]byte, error) {
-	if k.course != nil {
-		return k.course.Bytes()
+	if k.trend != nil {
+		return k.trend.Bytes()
 	}
 	return k.sum.Export()
 }
 
-// destroy zeroes the secret key of an aggregate. The key of a course cannot be zeroed.
+// destroy zeroes the secret key of an aggregate. The key of a trend cannot be zeroed.
 func (k resultKey) destroy() {
 	if k.sum != nil {
 		k.sum.Destroy()

@@ -128,7 +128,7 @@ func (q *Querier) liftingSpec(rec *record.Query) (spec stat.Spec, grain uint64) 
 	rules := q.Cluster.Rules(q.ID)
 	for _, statistic := range slices.Concat([]stat.Statistic{stat.Mean}, stat.Statistics()) {
 		other := Request{Spec: stat.Spec{Statistic: statistic, Signal: spec.Signal}, Cohort: rec.Cohort, Purpose: rec.Purpose}
-		if statistic == series || statistic == stat.Course || other.Spec.Validate() != nil {
+		if statistic == series || statistic == stat.Trend || other.Spec.Validate() != nil {
 			continue
 		}
 		if i := slices.IndexFunc(rules, other.allowedBy); i >= 0 {

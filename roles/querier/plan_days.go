@@ -29,7 +29,7 @@ func isHourly(s stat.Statistic) bool { return s == series || s == stat.Profile }
 // ends now, at every time of day.
 func (a Request) FitsGrain(grain config.Duration, length time.Duration) bool {
 	switch {
-	case a.Spec.Statistic == stat.Course:
+	case a.Spec.Statistic == stat.Trend:
 		return grain <= config.DefaultGrain
 	case isHourly(a.Spec.Statistic) && grain.CommonStep(hour) != hour:
 		return false

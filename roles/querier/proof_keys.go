@@ -46,7 +46,7 @@ func (q *Querier) proofKeyWarnings(checked *receipt.Report) (warnings []string) 
 			warnings = append(warnings, config.SharedKeysWarning)
 		}
 	})
-	if len(manifests) > 1 && !checked.Query.Course() {
+	if len(manifests) > 1 && !checked.Query.Trend() {
 		warnings = append(warnings, replacedKeysWarning)
 	}
 	return warnings

@@ -24,7 +24,7 @@ const (
 func (a *Result) decideOnKey(hasProofs bool) bool {
 	var warning string
 	switch {
-	case !a.Ask.WithKey, a.Query.Course(): // every receipt of a trend has its key
+	case !a.Ask.WithKey, a.Query.Trend(): // every receipt of a trend has its key
 		return false
 	case !a.Report.IsDecryptionProven():
 		warning = keyNeedsProofs
@@ -45,7 +45,7 @@ func (a *Result) decideOnKey(hasProofs bool) bool {
 // ask for a key that [Result.decideOnKey] withholds. The querier's word decides only that advice.
 func explainWithheldKey(rcpt *receipt.Receipt, checked *receipt.Report) {
 	spec, err := stat.ParseSpec(checked.Query.Record.Statistic, checked.Query.Record.Params)
-	if err != nil || checked.Query.Course() {
+	if err != nil || checked.Query.Trend() {
 		return
 	}
 	var stated struct {

@@ -120,7 +120,7 @@ func TestNamingAFormerPatient(t *testing.T) {
 		{"no right", "p-0004", 11, cli.Refused, "the policy keeps no right for dr-a to the discharged patient p-0004", false},
 		{"a stranger", "p-0099", 11, cli.Usage, "is not admitted", false},
 	} {
-		for _, statistic := range []stat.Statistic{stat.Mean, stat.Course} {
+		for _, statistic := range []stat.Statistic{stat.Mean, stat.Trend} {
 			t.Run(tt.name+"/"+string(statistic), func(t *testing.T) {
 				_, err := q.newDraft(about(statistic, tt.hour, tt.patient), q.anyServer())
 				checkError(t, err, tt.code, tt.words)
@@ -128,7 +128,7 @@ func TestNamingAFormerPatient(t *testing.T) {
 			})
 		}
 	}
-	p, err := q.newDraft(about(stat.Course, 11), q.anyServer())
+	p, err := q.newDraft(about(stat.Trend, 11), q.anyServer())
 	must.OK(t, err)
 	must.Equal(t, p.ask.Patients, []string{"p-0005", "p-0006", "p-0007", "p-0008"})
 	must.Equal(t, p.ask.otherPatients, []string{})

@@ -139,10 +139,10 @@ func (q *Querier) submit(ctx context.Context, ask Request) (*registeredQuery, er
 
 // chooseCoordinator returns the path of the first reachable server. It fails if fewer servers are
 // reachable than threshold decryption needs, because the query would spend the patients' budget
-// without a result. A course is not decrypted by servers, so one is enough for it.
+// without a result. A trend is not decrypted by servers, so one is enough for it.
 func (q *Querier) chooseCoordinator(ctx context.Context, s stat.Statistic) (string, error) {
 	need := q.Cluster.Decryption.Threshold
-	if s == stat.Course {
+	if s == stat.Trend {
 		need = 1
 	}
 	errs := node.Probe(ctx, len(q.Cluster.Servers), need, func(ctx context.Context, i int) error {
@@ -158,7 +158,7 @@ func (q *Querier) chooseCoordinator(ctx context.Context, s stat.Statistic) (stri
 		up = append(up, s.ID)
 	}
 	if len(up) < need {
-		return "", failure.New(failure.TooFewServers{Trend: s == stat.Course, Servers: len(errs), Needed: need, Offline: down})
+		return "", failure.New(failure.TooFewServers{Trend: s == stat.Trend, Servers: len(errs), Needed: need, Offline: down})
 	}
 	return record.RoleServer + "/" + up[0], nil
 }

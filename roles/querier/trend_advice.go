@@ -16,7 +16,7 @@ func (q *Querier) trendCommands(a *Result) (commands []string) {
 	isAbsent := func(p string) bool { return !slices.Contains(a.Query.Patients, record.PseudonymOf(q.Cluster.Name, p)) }
 	groups := DividePatients(q.Cluster, q.ID, false)
 	for _, g := range groups {
-		from := max(a.Window.From, a.Window.To-stat.MaxCourse*record.WindowGrain)
+		from := max(a.Window.From, a.Window.To-stat.MaxTrend*record.WindowGrain)
 		ask := Request{Spec: g.Spec, Patients: slices.DeleteFunc(slices.Clone(g.Patients), isAbsent), From: time.Unix(from, 0), To: time.Unix(a.Window.To, 0)}
 		if len(ask.Patients) == 0 {
 			continue

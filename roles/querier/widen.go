@@ -15,7 +15,7 @@ import (
 func (a Request) Widen(now time.Time) Request {
 	const epoch = record.WindowGrain * time.Second
 	roundUp := func(t time.Time) time.Time { return t.Add(epoch - 1).Truncate(epoch) }
-	const longest = stat.MaxCourse * epoch
+	const longest = stat.MaxTrend * epoch
 	end := a.To
 	if _, newest := WindowEndingNow(0, now); end.After(newest) {
 		end = newest

@@ -27,7 +27,7 @@ func (s *Server) prepareQuery(ctx context.Context, q *fsm.Query, log *slog.Logge
 			return err
 		}
 	}
-	if q.Course() { // a patient trend needs no threshold decryption
+	if q.Trend() { // a patient trend needs no threshold decryption
 		return nil
 	}
 	return s.fetchQuerierKey(ctx, q, log)

@@ -107,7 +107,7 @@ func (b *inbox) sumAnswers(list []byte, lines []record.Reply) (*aggregate, error
 		return nil, err
 	}
 	c := &aggregate{list: list, q: &q, body: q.TallyBody(sha256.Sum256(list))}
-	if q.Course() {
+	if q.Trend() {
 		return c, nil
 	}
 	if c.sum, err = b.sumOf(ids); err != nil {

@@ -65,7 +65,7 @@ func TestClusterRefusesAChainThatBeginsBeatless(t *testing.T) {
 
 		trend := c.ask(func(q *record.Query) {
 			inWindow(q)
-			c.l.ByName(fsmtest.Asking(q, stat.Course, 0), newcomer)
+			c.l.ByName(fsmtest.Asking(q, stat.Trend, 0), newcomer)
 		})
 		c.give(c.declined(trend, gw1, record.DeclinedNoData))
 		c.ends(trend, anyTime, record.OutcomeNoAnswers)

@@ -138,11 +138,11 @@ func TestClusterWithAProposerWhoseClockIsAhead(t *testing.T) {
 	})
 }
 
-// TestClusterGivesACourseItsTime covers a course, which has no TALLY, so that its END carries the
+// TestClusterGivesATrendItsTime covers a trend, which has no TALLY, so that its END carries the
 // list.
-func TestClusterGivesACourseItsTime(t *testing.T) {
+func TestClusterGivesATrendItsTime(t *testing.T) {
 	inCluster(t, fsmtest.Options{Statistics: "course"}, func(t *testing.T, c *cluster) {
-		id := c.ask(func(q *record.Query) { c.l.ByName(fsmtest.Asking(q, stat.Course, 0), "p-0001") })
+		id := c.ask(func(q *record.Query) { c.l.ByName(fsmtest.Asking(q, stat.Trend, 0), "p-0001") })
 		liar := c.muted(id, 3)
 		list := c.shown(liar, liar.lines(id))
 		c.refuse(liar, record.TypeEnd, record.EndBody{QueryID: id, Outcome: record.OutcomeNoAnswers, List: sha256.Sum256(list)})

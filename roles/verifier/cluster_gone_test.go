@@ -58,7 +58,7 @@ func TestClusterWaitsBrieflyForAGatewayThatIsGone(t *testing.T) {
 
 func TestClusterEndsATrendWithoutAGatewayThatIsGone(t *testing.T) {
 	inCluster(t, fsmtest.Options{Statistics: "course"}, func(t *testing.T, c *cluster) {
-		id := c.ask(func(q *record.Query) { c.l.ByName(fsmtest.Asking(q, stat.Course, 0), "p-0001") })
+		id := c.ask(func(q *record.Query) { c.l.ByName(fsmtest.Asking(q, stat.Trend, 0), "p-0001") })
 		disconnect(c.query(id).Asked[0], time.Hour, c.members...)
 		c.ends(id, afterSeconds(6), record.OutcomeNoAnswers)
 	})

@@ -16,7 +16,7 @@ import (
 	"statnet/chain/record"
 	"statnet/chain/samples"
 	"statnet/internal/disk"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"

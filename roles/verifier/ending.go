@@ -119,7 +119,7 @@ func (v *Verifier) approveEnd(ctx context.Context, by string, b *record.EndBody)
 	if err != nil {
 		return err
 	}
-	needsTally := c.outcome.Opened() && !q.Course()
+	needsTally := c.outcome.Opened() && !q.Trend()
 	if needsTally || c.outcome != b.Outcome || c.near != b.Near {
 		return wire.NewError(wire.CodePhase, "the END does not match the locally computed outcome: %s", c.outcome)
 	}

@@ -24,7 +24,7 @@ type replayCache struct {
 // isReplay reports whether an answer to q repeats a ciphertext of an earlier answer. It cannot see
 // lists whose retention has expired. The servers cover those: they decrypt no ciphertext twice.
 func (v *Verifier) isReplay(ctx context.Context, q *fsm.Query, a *record.Answer) (bool, error) {
-	if q.Proven() || q.Course() { // these answers are bound to their query
+	if q.Proven() || q.Trend() { // these answers are bound to their query
 		return false, nil
 	}
 	c := &v.replays

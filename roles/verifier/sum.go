@@ -21,7 +21,7 @@ type runningSum struct {
 
 // addToRunningSum adds a valid answer, unless the running sum has it already.
 func (b *inbox) addToRunningSum(id record.Hash, blobs [][]byte) (err error) {
-	if b.q.Course() || len(blobs) == 0 {
+	if b.q.Trend() || len(blobs) == 0 {
 		return nil
 	}
 	r := &b.running

@@ -90,7 +90,7 @@ func (v *Verifier) validatorFor(ctx context.Context, q *fsm.Query) (*validate.Va
 	if v.lacksCommitments(q) {
 		return nil, errBehind
 	}
-	if q.Course() {
+	if q.Trend() {
 		return validator, nil
 	}
 	m, err := v.loadKeyMaterial(ctx, q.KeyGeneration)

@@ -24,7 +24,7 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 
-	"statnet/roles/node/fleet"
+	"statnet/roles/operator/fleet"
 	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/testkit"

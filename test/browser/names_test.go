@@ -9,14 +9,14 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"statnet/test/courses"
 	"statnet/test/must"
+	"statnet/test/trends"
 )
 
 // TestNames adds the name of the one patient whom namesCSV lacks, and deletes it.
 func TestNames(t *testing.T) {
 	entrance := offline(t, 11, func(data string, to time.Time) {
-		_, err := courses.Keep(data, time.Now(), to, append(courses.Ward(to), courses.Case("healthy", "p-0011", to)))
+		_, err := trends.Keep(data, time.Now(), to, append(trends.Ward(to), trends.Case("healthy", "p-0011", to)))
 		must.OK(t, err)
 	})
 	const name = `=O'Neill, "Mia" <b>李</b>`

@@ -12,9 +12,9 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 // shows checks the text of the first element that a selector finds.
@@ -27,9 +27,9 @@ func (b *tab) shows(selector, pattern string) {
 
 // TestArtefactAndAF marks a VT as artefact, after which its patient ranks by her AF, and undoes that.
 func TestArtefactAndAF(t *testing.T) {
-	entrance := morning(t, func(to time.Time) []stat.PatientCourse {
-		return []stat.PatientCourse{courses.Case("runs", "p-0001", to), courses.Case("af and vt", "p-0002", to), courses.Case("svt", "p-0003", to),
-			courses.Case("paroxysmal", "p-0004", to)}
+	entrance := morning(t, func(to time.Time) []stat.PatientTrend {
+		return []stat.PatientTrend{trends.Case("runs", "p-0001", to), trends.Case("af and vt", "p-0002", to), trends.Case("svt", "p-0003", to),
+			trends.Case("paroxysmal", "p-0004", to)}
 	})
 	b := launch(t, strings.Split(entrance, "/")[2])
 	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))

@@ -19,11 +19,11 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 	"statnet/test/wardtest"
 )
 
@@ -42,10 +42,10 @@ func silent(t *testing.T) string {
 }
 
 // morning starts the dashboard of a doctor who has a stored result and no network.
-func morning(t *testing.T, ward func(time.Time) []stat.PatientCourse) (entrance string) {
+func morning(t *testing.T, ward func(time.Time) []stat.PatientTrend) (entrance string) {
 	t.Helper()
 	return offline(t, max(len(ward(time.Now().Truncate(5*time.Minute))), 3), func(data string, to time.Time) {
-		_, err := courses.Keep(data, time.Now(), to, ward(to))
+		_, err := trends.Keep(data, time.Now(), to, ward(to))
 		must.OK(t, err)
 	})
 }
@@ -200,7 +200,7 @@ func TestDemo(t *testing.T) {
 
 // TestToday checks that the most urgent patient comes first, and moves down after a reading.
 func TestToday(t *testing.T) {
-	entrance := morning(t, courses.Ward)
+	entrance := morning(t, trends.Ward)
 	b := launch(t, strings.Split(entrance, "/")[2])
 	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))
 	if got := b.text("h1"); got != "4 of 10 patients to review" {
@@ -254,12 +254,12 @@ func TestToday(t *testing.T) {
 func TestTodayOfSeveralResults(t *testing.T) {
 	entrance := offline(t, 10, func(data string, to time.Time) {
 		earlier := to.Add(-72 * time.Hour)
-		ward := courses.Ward(to)
+		ward := trends.Ward(to)
 		for _, result := range []struct {
 			to       time.Time
-			patients []stat.PatientCourse
-		}{{earlier, courses.Ward(earlier)[:8]}, {to, ward[1:2]}, {to, slices.Concat(ward[:1], ward[2:7], ward[9:])}} {
-			_, err := courses.Keep(data, result.to, result.to, result.patients)
+			patients []stat.PatientTrend
+		}{{earlier, trends.Ward(earlier)[:8]}, {to, ward[1:2]}, {to, slices.Concat(ward[:1], ward[2:7], ward[9:])}} {
+			_, err := trends.Keep(data, result.to, result.to, result.patients)
 			must.OK(t, err)
 		}
 	})
@@ -281,8 +281,8 @@ func TestTodayOfSeveralResults(t *testing.T) {
 // TestHolterReport: a cardiac arrest comes first and opens on its ECG. The saved report has the same
 // strips, and its gain control works without a script.
 func TestHolterReport(t *testing.T) {
-	entrance := morning(t, func(to time.Time) []stat.PatientCourse {
-		return []stat.PatientCourse{courses.Case("runs", "p-0001", to), courses.Case("arrest", "p-0002", to)}
+	entrance := morning(t, func(to time.Time) []stat.PatientTrend {
+		return []stat.PatientTrend{trends.Case("runs", "p-0001", to), trends.Case("arrest", "p-0002", to)}
 	})
 	b := launch(t, strings.Split(entrance, "/")[2])
 	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))

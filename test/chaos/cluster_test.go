@@ -21,7 +21,7 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/record"
-	"statnet/roles/node/fleet"
+	"statnet/roles/operator/fleet"
 	"statnet/test/fsmtest"
 	"statnet/test/level"
 	"statnet/test/must"

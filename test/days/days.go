@@ -1,4 +1,4 @@
-// Package days builds the epochs of a synthetic patient's day, with events, for tests of courses.
+// Package days builds the epochs of a synthetic patient's day, with events, for tests of trends.
 package days
 
 import (
@@ -66,20 +66,20 @@ func (d *Day) AddEvent(kind event.Kind, at, length time.Duration, rate int) {
 	}
 }
 
-// Course returns the day as the result of a query has it, with the pauses that version 1 of the notes lists.
-func (d *Day) Course(patient string, pauses ...stat.Pause) stat.PatientCourse {
+// Trend returns the day as the result of a query has it, with the pauses that version 1 of the notes lists.
+func (d *Day) Trend(patient string, pauses ...stat.Pause) stat.PatientTrend {
 	return d.Window(patient, d.From, d.From.Add(24*time.Hour), pauses...)
 }
 
-// Window is [Day.Course] for the part [from, to) of the day.
-func (d *Day) Window(patient string, from, to time.Time, pauses ...stat.Pause) stat.PatientCourse {
+// Window is [Day.Trend] for the part [from, to) of the day.
+func (d *Day) Window(patient string, from, to time.Time, pauses ...stat.Pause) stat.PatientTrend {
 	var epochs []stat.Epoch
 	for _, e := range d.Epoch {
 		if e != nil && from.UnixMicro() <= e.Number*epochMicros && e.Number*epochMicros < to.UnixMicro() {
 			epochs = append(epochs, *e)
 		}
 	}
-	c := stat.CourseOf(patient, "gw-1", epochs)
+	c := stat.TrendOf(patient, "gw-1", epochs)
 	c.Pauses = append(c.Pauses, pauses...)
 	c.FindEvents(epochs, from, to)
 	return c

@@ -88,11 +88,11 @@ func TestExamplePoliciesNameTheDoctorsPatients(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := ward(t)
 			rule := l.State.Cluster().Rules("dr-a")[0]
-			if !slices.Contains(rule.Statistics, string(stat.Variance)) || !slices.Contains(rule.Statistics, string(stat.Course)) {
-				t.Fatalf("dr-a may ask for %v, want variance and the dashboard's course among them", rule.Statistics)
+			if !slices.Contains(rule.Statistics, string(stat.Variance)) || !slices.Contains(rule.Statistics, string(stat.Trend)) {
+				t.Fatalf("dr-a may ask for %v, want variance and the dashboard's trend among them", rule.Statistics)
 			}
 			for _, statistic := range rule.Statistics {
-				if statistic == string(stat.Course) {
+				if statistic == string(stat.Trend) {
 					continue // it is about named patients
 				}
 				for _, signal := range rule.Signals {

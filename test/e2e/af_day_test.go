@@ -14,7 +14,7 @@ import (
 	"statnet/config"
 	"statnet/ecg/event"
 	"statnet/ecg/synth"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/stat"
 	"statnet/test/harness"
 	"statnet/test/level"
@@ -42,10 +42,10 @@ func followParoxysms(t *testing.T, proofs bool) {
 	c := recordParoxysms(t, start, proofs)
 
 	receipt, page := filepath.Join(t.TempDir(), "receipt.tar"), filepath.Join(t.TempDir(), "report.html")
-	ask := func(to time.Time, args ...string) stat.PatientCourse {
+	ask := func(to time.Time, args ...string) stat.PatientTrend {
 		a := c.Query(t, 0, "", slices.Concat(args, harness.Between(to.Add(-24*time.Hour), to), []string{"--stat", "course", "--ecg", "--patient", "p-0001", "--timeout", "3m"})...)
 		must.Equal(t, a.Verification.Status == "verified", proofs)
-		return harness.Decode[[]stat.PatientCourse](t, string(a.Value))[0]
+		return harness.Decode[[]stat.PatientTrend](t, string(a.Value))[0]
 	}
 	checkParoxysms(t, ask(end.Add(-harness.Epoch)), start)
 	checkParoxysms(t, ask(end, "--receipt", receipt, "--report", page), start)
@@ -99,7 +99,7 @@ func writeParoxysms(t *testing.T, start time.Time, from, to time.Duration) confi
 	return config.Source{Kind: config.SourceWFDB, File: writeRecord(t, "paf", hz, 1000, samples), Start: start.Add(from)}
 }
 
-func checkParoxysms(t *testing.T, c stat.PatientCourse, start time.Time) {
+func checkParoxysms(t *testing.T, c stat.PatientTrend, start time.Time) {
 	t.Helper()
 	const slack = 15 * time.Second
 	events := slices.DeleteFunc(c.ForDisplay().Events, func(e stat.Event) bool { return e.Kind.Unread() && e.Duration() < time.Minute })

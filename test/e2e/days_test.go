@@ -119,7 +119,7 @@ func TestWholeDays(t *testing.T) {
 			out, _ := harness.Succeeds(t, "demo", "--proofs=false", "--stat", "course", "--ecg", "--output", "json", "--record", record)
 			result := harness.Decode[struct {
 				Window struct{ From, To time.Time }
-				Value  []stat.PatientCourse
+				Value  []stat.PatientTrend
 			}](t, out)
 			c := result.Value[0].ForDisplay()
 			if window := result.Window.To.Sub(result.Window.From); window != 24*time.Hour {
@@ -134,7 +134,7 @@ func TestWholeDays(t *testing.T) {
 	}
 }
 
-func (d day) checkFirst(t *testing.T, c stat.PatientCourse, second time.Time) {
+func (d day) checkFirst(t *testing.T, c stat.PatientTrend, second time.Time) {
 	t.Helper()
 	if len(d.clips) == 1 {
 		if mean, _ := c.HeartRate.Float(); d.rate > 0 && max(mean-float64(d.rate), float64(d.rate)-mean) > 2 {
@@ -161,7 +161,7 @@ func (d day) checkFirst(t *testing.T, c stat.PatientCourse, second time.Time) {
 }
 
 // checkRest allows short unreadable stretches, which every real day has, and no finding that the day lacks.
-func (d day) checkRest(t *testing.T, c stat.PatientCourse) {
+func (d day) checkRest(t *testing.T, c stat.PatientTrend) {
 	t.Helper()
 	var patterns []stat.Pattern
 	for _, e := range c.Events {
@@ -179,7 +179,7 @@ func (d day) checkRest(t *testing.T, c stat.PatientCourse) {
 }
 
 // checkSignalEnds expects the six hours after the arrest to be reported to the end of the window.
-func checkSignalEnds(t *testing.T, c stat.PatientCourse, end time.Time) {
+func checkSignalEnds(t *testing.T, c stat.PatientTrend, end time.Time) {
 	t.Helper()
 	var silent time.Duration
 	ongoing := false

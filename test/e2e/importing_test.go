@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/harness"
 	"statnet/test/must"
 	"statnet/test/testkit"

@@ -18,8 +18,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"statnet/config"
-	"statnet/roles/node/fleet"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/fleet"
+	"statnet/roles/operator/provision"
 	"statnet/test/fsmtest"
 	"statnet/test/harness"
 	"statnet/test/level"
@@ -33,10 +33,10 @@ type measuredGateway struct {
 	patients int
 	limit    string // GOMEMLIMIT
 	pid      int
-	ready    int // peak resident memory until it was ready, MiB
+	ready    int // peak patient memory until it was ready, MiB
 }
 
-// BenchmarkGatewayMemory prints the peak resident memory of gateway processes with 3 and with 16
+// BenchmarkGatewayMemory prints the peak patient memory of gateway processes with 3 and with 16
 // patients and four threads, as on a Raspberry Pi. Each loads and self-tests all its proving keys,
 // proves three epochs of every patient, and answers two queries. There is one gateway of each size
 // for every GOMEMLIMIT in the comma-separated $STATNET_BENCH_LIMITS.
@@ -128,7 +128,7 @@ func asCeremonyKeys(b *testing.B) provision.Proofs {
 	return provision.Proofs{Manifest: sha256.Sum256(manifest), File: testkit.Write(b, file, manifest)}
 }
 
-// peakMemory is the largest resident set that a process has had (VmHWM), in MiB.
+// peakMemory is the largest patient set that a process has had (VmHWM), in MiB.
 func peakMemory(b *testing.B, pid int) int {
 	_, rest, _ := strings.Cut(string(testkit.Read(b, fmt.Sprintf("/proc/%d/status", pid))), "VmHWM:")
 	var kib int

@@ -16,7 +16,7 @@ import (
 
 	"statnet/config"
 	"statnet/ecg/event"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/harness"
@@ -116,7 +116,7 @@ func installTestKeys(t *testing.T, c *harness.Cluster) {
 // wardRecord is what dr-a learns about one window.
 type wardRecord struct {
 	ward  harness.Answer // the variance of all patients
-	trend stat.PatientCourse
+	trend stat.PatientTrend
 
 	wardReceipt, trendReceipt string // files
 }
@@ -136,7 +136,7 @@ func readRecord(t *testing.T, c *harness.Cluster, from, to time.Time) (r wardRec
 	}
 	r.ward = ask("--stat", "variance", "--receipt", r.wardReceipt, "--with-key")
 	trend := ask("--stat", "course", "--ecg", "--patient", mover, "--receipt", r.trendReceipt, "--reverify")
-	r.trend = harness.Decode[[]stat.PatientCourse](t, string(trend.Value))[0]
+	r.trend = harness.Decode[[]stat.PatientTrend](t, string(trend.Value))[0]
 	if len(r.trend.Events) == 0 || r.trend.Events[0].Kind != event.VentricularTachycardia {
 		t.Fatalf("events = %+v, want a ventricular tachycardia first", r.trend.Events)
 	}

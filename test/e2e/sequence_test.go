@@ -15,7 +15,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/stat"
 	"statnet/test/harness"
 	"statnet/test/level"

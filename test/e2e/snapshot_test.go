@@ -14,7 +14,7 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"

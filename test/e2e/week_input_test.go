@@ -20,10 +20,10 @@ import (
 	"statnet/ecg/synth"
 	"statnet/stat"
 	"statnet/store"
-	"statnet/test/courses"
 	"statnet/test/harness"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/trends"
 )
 
 const (
@@ -61,11 +61,11 @@ func writeHome(b *testing.B, build, dir string, patients int, to time.Time) {
 	}
 }
 
-// storeWeek stores the week of resident n that precedes the epoch end.
+// storeWeek stores the week of patient n that precedes the epoch end.
 func storeWeek(b *testing.B, s *store.Store, n int, end int64) {
 	const batchEpochs = 36
-	r := resident{n: n, random: rand.New(rand.NewPCG(uint64(n), 0)), at: (end - stat.MaxCourse) * epochUs}
-	for first := end - stat.MaxCourse; first < end; first += batchEpochs {
+	r := patient{n: n, random: rand.New(rand.NewPCG(uint64(n), 0)), at: (end - stat.MaxTrend) * epochUs}
+	for first := end - stat.MaxTrend; first < end; first += batchEpochs {
 		batch, from := store.PatientBatch{}, r.at
 		for k := first; k < first+batchEpochs; k++ {
 			r.addEpoch(&batch, k)
@@ -79,16 +79,16 @@ func storeWeek(b *testing.B, s *store.Store, n int, end int64) {
 	}
 }
 
-// resident generates heartbeats and findings directly, because the analysis of 700 days of ECG takes too long. All have
+// patient generates heartbeats and findings directly, because the analysis of 700 days of ECG takes too long. All have
 // a daily rhythm, ectopic beats, short SVT and about 30 artefacts a day. One in five has AF for three hours a day, and
 // one in seven has runs of VT.
-type resident struct {
+type patient struct {
 	n      int
 	random *rand.Rand
 	at     int64 // of the last heartbeat, Unix microseconds
 }
 
-func (r *resident) addEpoch(batch *store.PatientBatch, k int64) {
+func (r *patient) addEpoch(batch *store.PatientBatch, k int64) {
 	found := &event.Epoch{Number: k, Scope: event.WholeECG}
 	rate := float64(58+r.n%20) + 8*math.Sin(2*math.Pi*float64(k)/288) + 6*r.random.Float64()
 	rhythm, spread, onset := synth.Sinus, 0.06, k*epochUs+int64(20+r.random.IntN(200))*secondUs
@@ -117,7 +117,7 @@ func (r *resident) addEpoch(batch *store.PatientBatch, k int64) {
 	}
 	trace := strip.Trace{Epoch: k, Found: found}
 	if withStrip {
-		s := courses.ECG(time.UnixMicro(onset-10*secondUs), rhythm, rate, 0)
+		s := trends.ECG(time.UnixMicro(onset-10*secondUs), rhythm, rate, 0)
 		for i, v := range s.Microvolts {
 			s.Microvolts[i] = v - v%strip.Step
 		}

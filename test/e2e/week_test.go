@@ -79,13 +79,13 @@ func BenchmarkWeek(b *testing.B) {
 	}
 }
 
-// BenchmarkToday measures a dashboard on which the doctor of 30 residents presses "7 days" on the page Today. She may
+// BenchmarkToday measures a dashboard on which the doctor of 30 patients presses "7 days" on the page Today. She may
 // not see the ECG of one of them, so that takes two queries.
 func BenchmarkToday(b *testing.B) {
 	level.SkipUnlessLong(b, "20 million heartbeats")
-	const residents = 30
-	h := startHome(b, b.TempDir(), "this", harness.Binary, residents)
-	h.patients = residents
+	const patients = 30
+	h := startHome(b, b.TempDir(), "this", harness.Binary, patients)
+	h.patients = patients
 	h.query(b) // waits for the gateways
 	harness.Succeeds(b, "policy", "revoke", "dr-a", "--patient", "p-0002", "--stat", "ecg", "--yes",
 		"--officer-key", filepath.Join(h.Dir, "officers", "dpo-1.key"), "--config", h.File("op-1"))
@@ -99,7 +99,7 @@ func BenchmarkToday(b *testing.B) {
 		began := time.Now()
 		page := d.queryWeek()
 		h.add("press-to-page-s", time.Since(began).Seconds())
-		must.Equal(b, strings.Count(page, `<article class="who">`), residents)
+		must.Equal(b, strings.Count(page, `<article class="who">`), patients)
 		must.Contains(b, page, "joins 2 results")
 		must.Lacks(b, page, "no result")
 		d.timePages("?again", "patients/p-0005")

@@ -22,7 +22,7 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/pki"
 	"statnet/roles/node"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/fsmtest"
 	"statnet/test/harness"
 	"statnet/test/level"

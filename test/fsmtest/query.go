@@ -59,10 +59,10 @@ func (l *Ledger) AnswerWithout(id record.Hash, gateway string, cause record.Caus
 	if q.Proven() {
 		l.open(q, gateway, a, l.State.Bounds(q, segments))
 	}
-	if q.Course() {
-		a.Parts = l.courses(q, gateway, a.Parts[0].Patients, l.State.Bounds(q, segments))
+	if q.Trend() {
+		a.Parts = l.trends(q, gateway, a.Parts[0].Patients, l.State.Bounds(q, segments))
 	}
-	if !q.Proven() && !q.Course() {
+	if !q.Proven() && !q.Trend() {
 		l.declare(q, a, segments)
 	}
 	return a
@@ -164,8 +164,8 @@ func (l *Ledger) Run(q *record.Query) (id record.Hash, size uint64) {
 	return id, l.Finish(id)
 }
 
-// courses returns the parts of an answer to a course, one for each entry of patients.
-func (l *Ledger) courses(q *fsm.Query, gateway string, patients []record.Pseudonym, bounds []fsm.Bound) (parts []record.Part) {
+// trends returns the parts of an answer to a trend, one for each entry of patients.
+func (l *Ledger) trends(q *fsm.Query, gateway string, patients []record.Pseudonym, bounds []fsm.Bound) (parts []record.Part) {
 	for i, p := range patients {
 		part := record.Part{Ciphertext: Digest("course", q.ID, gateway, p, i), Patients: []record.Pseudonym{p}}
 		if q.Proven() && i < len(bounds) {

@@ -55,7 +55,7 @@ func (l *Ledger) Settle(id record.Hash, list []byte) {
 	l.T.Helper()
 	q := l.Taken(id, list)
 	b := record.EndBody{QueryID: id, List: sha256.Sum256(list)}
-	if b.Outcome = q.ExpectedOutcome(); !b.Outcome.Opened() || q.Course() {
+	if b.Outcome = q.ExpectedOutcome(); !b.Outcome.Opened() || q.Trend() {
 		l.Must(l.Verifiers[0], l.EndOf(b))
 		return
 	}

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"statnet/roles/node/fleet"
 	"statnet/roles/node/health"
+	"statnet/roles/operator/fleet"
 	"statnet/roles/querier"
 	"statnet/test/must"
 	"statnet/test/testkit"

@@ -53,13 +53,13 @@ func TestBeatlessEpochsWithProofs(t *testing.T) {
 		t.Errorf("beyond the recordings: partial %t, %d patients; want a complete result about all 3", a.Partial(), len(a.Query.IncludedPatients()))
 	}
 
-	still.Spec, still.Patients = stat.Spec{Statistic: stat.Course, Signal: stat.RR}, []string{"p-0001"}
+	still.Spec, still.Patients = stat.Spec{Statistic: stat.Trend, Signal: stat.RR}, []string{"p-0001"}
 	a := ask(t, n, still)
-	courses := slices.Collect(report.CoursesOf(a.Result).Unpacked())
-	if len(courses) != 1 || a.Partial() {
-		t.Fatalf("course: partial %t, %s", a.Partial(), marshal(t, a.Result))
+	trends := slices.Collect(report.TrendsOf(a.Result).Unpacked())
+	if len(trends) != 1 || a.Partial() {
+		t.Fatalf("trend: partial %t, %s", a.Partial(), marshal(t, a.Result))
 	}
-	c := courses[0]
+	c := trends[0]
 	must.Equal(t, c.Missing, "")
 	must.Equal(t, c.Beats, 0)
 	if c.AnalysedSeconds == 0 || len(c.Events) == 0 {

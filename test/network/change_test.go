@@ -16,7 +16,7 @@ import (
 	"statnet/commands"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/roles/querier"
 	"statnet/stat"
 	"statnet/test/must"

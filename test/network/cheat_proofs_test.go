@@ -14,7 +14,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/lab/cheat/double"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"

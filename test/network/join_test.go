@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"statnet/internal/cli"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/stat"
 	"statnet/test/must"
 	"statnet/test/testkit"

@@ -13,7 +13,7 @@ import (
 	"statnet/lab/cheat/double"
 	"statnet/roles/gateway"
 	"statnet/roles/node"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/roles/server"
 	"statnet/roles/verifier"
 	"statnet/test/testkit"

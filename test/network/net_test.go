@@ -17,7 +17,7 @@ import (
 
 	"statnet/config"
 	"statnet/roles/node"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/roles/querier"
 	"statnet/roles/querier/explain"
 	"statnet/stat"

@@ -12,7 +12,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/roles/querier"
 	"statnet/stat"
 	"statnet/test/must"

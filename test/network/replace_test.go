@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"statnet/internal/cli"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/roles/querier"
 	"statnet/stat"
 	"statnet/test/level"

@@ -131,7 +131,7 @@ func (p *Past) commit() {
 }
 
 func (p *Past) askTrend(hours uint64) {
-	p.ask(fsmtest.Asking(p.Want(fsmtest.Doctor, p.lastHours(hours), p.Named...), stat.Course, 0))
+	p.ask(fsmtest.Asking(p.Want(fsmtest.Doctor, p.lastHours(hours), p.Named...), stat.Trend, 0))
 }
 
 // ask takes a query to its END, with the answers of all gateways.

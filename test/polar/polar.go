@@ -11,7 +11,7 @@ import (
 	"statnet/test/must"
 )
 
-// H10Link returns the frames of one link to a strap whose filters settle after the start command. Its wearer has a synthetic
+// H10Link returns the frames of one link to a patch whose filters settle after the start command. Its wearer has a synthetic
 // heart, scaled to QRS complexes of 0.8 mV.
 func H10Link(t *testing.T, begin time.Time, length time.Duration, heart synth.Config) []ble.Frame {
 	t.Helper()

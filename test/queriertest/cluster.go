@@ -226,8 +226,8 @@ func (c *Cluster) ServerUp(_ context.Context, id string) error {
 	return nil
 }
 
-// CoursePolicy lets dr-a query the trends of five patients, under two rules.
-const CoursePolicy = `version: 1
+// TrendPolicy lets dr-a query the trends of five patients, under two rules.
+const TrendPolicy = `version: 1
 cohorts:
   - {id: ward-a, patients: [p-0001, p-0003, p-0005]}
 policy:

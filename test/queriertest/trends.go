@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"statnet/chain/course"
 	"statnet/chain/record"
+	"statnet/chain/trend"
 	"statnet/chain/validate"
 	"statnet/crypto/zk"
 	"statnet/stat"
@@ -29,7 +29,7 @@ func NewTrends(t *testing.T, proofs bool) *Trends {
 	t.Helper()
 	l := fsmtest.New(t, fsmtest.Options{Proofs: proofs})
 	l.Keygen()
-	l.Must("operator/op-1", l.Policy(CoursePolicy))
+	l.Must("operator/op-1", l.Policy(TrendPolicy))
 	states := map[record.Pseudonym][]zk.State{}
 	last := l.LastEpoch()
 	for i := 1; i <= 6; i++ {
@@ -72,7 +72,7 @@ func Beating(first uint64, epochs int, ill bool) []zk.State {
 			one.Irregular, one.Pauses = 1, 2
 		}
 		sum.Add(one)
-		states = append(states, course.StateOf(uint32(first)+uint32(i), sum))
+		states = append(states, trend.StateOf(uint32(first)+uint32(i), sum))
 	}
 	return states
 }
@@ -102,13 +102,13 @@ func (m *Trends) answer(t *testing.T, id record.Hash) {
 				in[2].Pauses = in[1].Pauses
 				in[2].Rho[0]++
 			}
-			var c course.Course
+			var c trend.Trend
 			for _, s := range in {
-				c.Points = append(c.Points, course.Point{State: s})
+				c.Points = append(c.Points, trend.Point{State: s})
 			}
-			plain, err := validate.CourseFormat(query).Encode(c, int((rec.To-rec.From)/record.WindowGrain), false)
+			plain, err := validate.TrendFormat(query).Encode(c, int((rec.To-rec.From)/record.WindowGrain), false)
 			must.OK(t, err)
-			sealed, err := course.Seal(m.Blobs[rec.QuerierKey], plain, course.Context{Query: id, Gateway: g, Patient: who})
+			sealed, err := trend.Seal(m.Blobs[rec.QuerierKey], plain, trend.Context{Query: id, Gateway: g, Patient: who})
 			must.OK(t, err)
 			a.Parts[i].Ciphertext = sha256.Sum256(sealed)
 			m.Blobs[a.Parts[i].Ciphertext] = sealed

@@ -12,7 +12,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/merkle"
 	"statnet/chain/record"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/roles/querier"
 	"statnet/roles/querier/outcome"
 	"statnet/test/must"
@@ -50,14 +50,14 @@ func TestPackedTrendsAreRestored(t *testing.T) {
 	})
 }
 
-// TestAReleasedPolicyLendsItsStrap compares the policy in force with what `patient list` of 4ae13a3c printed.
-func TestAReleasedPolicyLendsItsStrap(t *testing.T) {
+// TestAReleasedPolicyLendsItsPatch compares the policy in force with what `patient list` of 4ae13a3c printed.
+func TestAReleasedPolicyLendsItsPatch(t *testing.T) {
 	dir := unpack(t, deskWard)
 	var printed struct {
 		Patients []struct {
 			Patient string
 			Cohorts []string
-			Straps  []strap.Number
+			Straps  []numbered.Patch
 		}
 	}
 	must.OK(t, json.Unmarshal(testkit.Read(t, dir, "patients.json"), &printed))
@@ -65,9 +65,9 @@ func TestAReleasedPolicyLendsItsStrap(t *testing.T) {
 	want := printed.Patients[0]
 
 	openVerifier(t, dir).View(func(s *fsm.State) {
-		must.Equal(t, strap.Loans(s.Cluster()), []strap.Loan{{Strap: want.Straps[0], Patients: []string{want.Patient}}})
+		must.Equal(t, numbered.Loans(s.Cluster()), []numbered.Loan{{Number: want.Straps[0], Patients: []string{want.Patient}}})
 		var cohorts []string
-		for _, c := range strap.Cohorts(s.Cluster()) {
+		for _, c := range numbered.Cohorts(s.Cluster()) {
 			cohorts = append(cohorts, c.ID)
 		}
 		must.Equal(t, cohorts, want.Cohorts)

@@ -14,19 +14,19 @@ import (
 	"statnet/test/testkit"
 )
 
-// checkCorrectedCourse checks a course that a release stored with pauses and without events: page,
+// checkCorrectedTrend checks a trend that a release stored with pauses and without events: page,
 // spreadsheet and FHIR bundle gain the events and one finding, and lose nothing else.
-func checkCorrectedCourse(t *testing.T, got outcome.Stored, file []byte) {
+func checkCorrectedTrend(t *testing.T, got outcome.Stored, file []byte) {
 	t.Helper()
 	var stored struct {
-		Courses []stat.PatientCourse
+		Courses []stat.PatientTrend
 		Sheet   []byte `json:"csv"`
 		FHIR    json.RawMessage
 	}
 	must.OK(t, json.Unmarshal(file, &stored))
 	title, sheet := got.Page.Finding.Title, testkit.Written(t, got.WriteCSV)
-	if !strings.HasPrefix(title, "Pause, ") || len(got.Courses[0].Unpack().Events) < len(stored.Courses[0].Pauses) {
-		t.Errorf("finding %q with %d events, want the %d stored pauses", title, len(got.Courses[0].Unpack().Events), len(stored.Courses[0].Pauses))
+	if !strings.HasPrefix(title, "Pause, ") || len(got.Trends[0].Unpack().Events) < len(stored.Courses[0].Pauses) {
+		t.Errorf("finding %q with %d events, want the %d stored pauses", title, len(got.Trends[0].Unpack().Events), len(stored.Courses[0].Pauses))
 	}
 	before, err := csv.NewReader(bytes.NewReader(stored.Sheet)).ReadAll()
 	must.OK(t, err)

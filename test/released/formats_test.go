@@ -22,9 +22,9 @@ import (
 	"statnet/wire"
 )
 
-// course is the part of a printed course that a gateway measured; later builds may derive the
+// trend is the part of a printed trend that a gateway measured; later builds may derive the
 // other figures differently.
-type course struct {
+type trend struct {
 	Patient string
 	Beats   uint64
 	Pauses  []struct {
@@ -38,26 +38,26 @@ type course struct {
 	ECG []struct{ Microvolts []int32 }
 }
 
-func decodeCourses(t *testing.T, value []byte) (all []course) {
+func decodeTrends(t *testing.T, value []byte) (all []trend) {
 	t.Helper()
 	must.OK(t, json.Unmarshal(value, &all))
 	if len(all) == 0 || len(all[0].Pauses) == 0 || len(all[0].ECG) == 0 {
-		t.Fatalf("no course with pauses and ECG in %.200s", value)
+		t.Fatalf("no trend with pauses and ECG in %.200s", value)
 	}
 	return all
 }
 
-func sameCourses(t *testing.T, got, want []byte) {
+func sameTrends(t *testing.T, got, want []byte) {
 	t.Helper()
-	if !reflect.DeepEqual(decodeCourses(t, got), decodeCourses(t, want)) {
-		t.Errorf("course %.2000s, want %.2000s", got, want)
+	if !reflect.DeepEqual(decodeTrends(t, got), decodeTrends(t, want)) {
+		t.Errorf("trend %.2000s, want %.2000s", got, want)
 	}
 }
 
 // TestNotesAndStrips: the gateway's store holds the pauses and the ECG that the release printed.
 func TestNotesAndStrips(t *testing.T) {
 	dir := unpack(t, "released-fa279e18")
-	want, s := decodeCourses(t, readAnswer(t, filepath.Join(dir, "answer-course.json")).Value)[0], openStore(t, dir)
+	want, s := decodeTrends(t, readAnswer(t, filepath.Join(dir, "answer-course.json")).Value)[0], openStore(t, dir)
 	for i, epoch := range want.Epochs {
 		k := epoch.From.Unix() / record.WindowGrain
 		opening, ok, err := s.Notes(want.Patient, k)

@@ -79,8 +79,8 @@ var matchedTexts = map[string][]string{
 		"it belongs to another ward",
 		"it is truncated or altered",
 	},
-	"roles/node/clock":    {"wrong clock", "out of touch with the ledger", ": it records nothing over Bluetooth, because its clock reads ", " and its server's "},
-	"roles/node/founding": {"waiting for ", ", and the cluster has started"},
+	"roles/node/clock":        {"wrong clock", "out of touch with the ledger", ": it records nothing over Bluetooth, because its clock reads ", " and its server's "},
+	"roles/operator/founding": {"waiting for ", ", and the cluster has started"},
 	"roles/node/health": {
 		"a second machine", "suspended", "in no answer: ", "no patch",
 		"connected", "down", "idle", "left out", "failed, tried again every minute",

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	chaincourse "statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/receipt"
+	chaintrend "statnet/chain/trend"
 	"statnet/crypto/pki"
 	"statnet/crypto/zk"
 	"statnet/internal/cli"
@@ -107,7 +107,7 @@ func checkChains(t *testing.T, dir string) {
 			must.Equal(t, opening.Commit(), [32]byte(c.Value))
 			sums, err := s.Window(id, from, epoch+1)
 			must.OK(t, err)
-			must.Equal(t, chaincourse.Totals(opening), sums)
+			must.Equal(t, chaintrend.Totals(opening), sums)
 		}
 	}
 }
@@ -131,11 +131,11 @@ func TestAPackedTrendKeepsItsFiguresAndCohorts(t *testing.T) {
 	stored, err := outcome.Load(q, kept)
 	must.OK(t, err)
 
-	describe := func(c stat.PatientCourse) string {
+	describe := func(c stat.PatientTrend) string {
 		return fmt.Sprintf("%s %v: %s %s %s %s %s", c.Patient, c.Cohorts, c.RRMean, c.RRVariance, c.RRSDNN, c.RRRMSSD, c.RRPNN50)
 	}
 	var got []string
-	for c := range stored.Courses.Unpacked() {
+	for c := range stored.Trends.Unpacked() {
 		got = append(got, describe(c))
 	}
 	must.Equal(t, got, []string{

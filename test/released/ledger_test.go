@@ -108,8 +108,8 @@ func readAgain(t *testing.T, dir string, v *consensus.Node, want answer) (patien
 		must.OK(t, err)
 		shown = withCorrectedCodes(t, shown)
 		stored := decoded(t, shown)
-		if len(got.Courses) > 0 && !want.hasEvents() {
-			checkCorrectedCourse(t, got, shown)
+		if len(got.Trends) > 0 && !want.hasEvents() {
+			checkCorrectedTrend(t, got, shown)
 			fields := stored.(map[string]any)
 			delete(fields, "csv")
 			delete(fields, "fhir")
@@ -132,11 +132,11 @@ func readAgain(t *testing.T, dir string, v *consensus.Node, want answer) (patien
 	}
 	a, err := q.Fetch(t.Context(), kept, querier.Request{Reverify: want.whole})
 	must.OK(t, err)
-	if kept.Spec().Statistic == stat.Course { // it has no sums, and no server takes part
+	if kept.Spec().Statistic == stat.Trend { // it has no sums, and no server takes part
 		if want.hasEvents() {
-			sameCoursesWithEvents(t, encoded(t, a.Result.Value), want.Value)
+			sameTrendsWithEvents(t, encoded(t, a.Result.Value), want.Value)
 		} else {
-			sameCourses(t, encoded(t, a.Result.Value), want.Value)
+			sameTrends(t, encoded(t, a.Result.Value), want.Value)
 		}
 		return kept.Patients
 	}

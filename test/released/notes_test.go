@@ -19,9 +19,9 @@ import (
 	"statnet/test/must"
 )
 
-// courseWithEvents is the measured part of a course that was printed from notes of version 2.
-type courseWithEvents struct {
-	course
+// trendWithEvents is the measured part of a trend that was printed from notes of version 2.
+type trendWithEvents struct {
+	trend
 	Gateway string
 	Events  []struct {
 		Kind     event.Kind
@@ -35,45 +35,45 @@ type courseWithEvents struct {
 	VentricularBeats int `json:"ventricular_beats"`
 }
 
-// hasEvents reports whether the result is a course from a release that knew events.
+// hasEvents reports whether the result is a trend from a release that knew events.
 func (a answer) hasEvents() bool { return bytes.Contains(a.Value, []byte(`"event_totals"`)) }
 
-func decodeCoursesWithEvents(t *testing.T, value []byte) (all []courseWithEvents) {
+func decodeTrendsWithEvents(t *testing.T, value []byte) (all []trendWithEvents) {
 	t.Helper()
 	must.OK(t, json.Unmarshal(value, &all))
 	if len(all) == 0 || len(all[0].Epochs) == 0 {
-		t.Fatalf("no course with epochs in %.200s", value)
+		t.Fatalf("no trend with epochs in %.200s", value)
 	}
 	return all
 }
 
-// sameCoursesWithEvents accepts the pseudonym in place of the discharged patient's id, which the policy
-// in force no longer holds. The courses are sorted by that name, so their order is not compared.
-func sameCoursesWithEvents(t *testing.T, got, want []byte) {
+// sameTrendsWithEvents accepts the pseudonym in place of the discharged patient's id, which the policy
+// in force no longer holds. The trends are sorted by that name, so their order is not compared.
+func sameTrendsWithEvents(t *testing.T, got, want []byte) {
 	t.Helper()
 	pseudonym := record.PseudonymOf("ward.example", discharged)
 	got = bytes.ReplaceAll(got, hex.AppendEncode(nil, pseudonym[:]), []byte(discharged))
-	byPatient := func(value []byte) map[string]courseWithEvents {
-		courses := map[string]courseWithEvents{}
-		for _, c := range decodeCoursesWithEvents(t, value) {
-			courses[c.Patient] = c
+	byPatient := func(value []byte) map[string]trendWithEvents {
+		trends := map[string]trendWithEvents{}
+		for _, c := range decodeTrendsWithEvents(t, value) {
+			trends[c.Patient] = c
 		}
-		return courses
+		return trends
 	}
 	if !reflect.DeepEqual(byPatient(got), byPatient(want)) {
-		t.Errorf("course %.2000s, want %.2000s", got, want)
+		t.Errorf("trend %.2000s, want %.2000s", got, want)
 	}
 }
 
-// TestNotesHoldThePrintedEvents checks a gateway's notes of version 2 against the courses that the
+// TestNotesHoldThePrintedEvents checks a gateway's notes of version 2 against the trends that the
 // release printed: a ventricular tachycardia, pauses with their strips, and a lost signal.
 func TestNotesHoldThePrintedEvents(t *testing.T) {
 	dir := unpack(t, "released-c37d8ccb")
 	s := openStore(t, dir)
 	var kinds []event.Kind
 	for _, file := range []string{"answer-events.json", "answer-course.json"} {
-		for _, want := range decodeCoursesWithEvents(t, readAnswer(t, filepath.Join(dir, file)).Value) {
-			events, ventricular := storedEvents(t, s, want.course)
+		for _, want := range decodeTrendsWithEvents(t, readAnswer(t, filepath.Join(dir, file)).Value) {
+			events, ventricular := storedEvents(t, s, want.trend)
 			must.Equal(t, ventricular, want.VentricularBeats)
 			for _, e := range want.Events {
 				starts := func(stored event.Event) bool {
@@ -90,9 +90,9 @@ func TestNotesHoldThePrintedEvents(t *testing.T) {
 }
 
 // storedEvents returns the events and the number of ventricular beats in the notes of a printed
-// course's epochs. It compares their pauses and strips with the course, and checks that they open
+// trend's epochs. It compares their pauses and strips with the trend, and checks that they open
 // their commitments.
-func storedEvents(t *testing.T, s *store.Store, want course) (events []event.Event, ventricular int) {
+func storedEvents(t *testing.T, s *store.Store, want trend) (events []event.Event, ventricular int) {
 	t.Helper()
 	for i, epoch := range want.Epochs {
 		k := epoch.From.Unix() / record.WindowGrain

@@ -52,12 +52,12 @@ func TestStaysOfProtocol7(t *testing.T) {
 // fibrillation that the release printed.
 func TestNotesHoldThePrintedAF(t *testing.T) {
 	dir := unpack(t, provenWard)
-	printed := decodeCoursesWithEvents(t, readAnswer(t, filepath.Join(dir, "answer-events.json")).Value)[1]
+	printed := decodeTrendsWithEvents(t, readAnswer(t, filepath.Join(dir, "answer-events.json")).Value)[1]
 	episode := printed.Events[0]
 	must.Equal(t, printed.Patient, "p-0002")
 	must.Equal(t, episode.Kind, event.AtrialFibrillation)
 
-	events, _ := storedEvents(t, openStore(t, dir), printed.course)
+	events, _ := storedEvents(t, openStore(t, dir), printed.trend)
 	var duration time.Duration // of the episode's parts, one in each epoch
 	for _, e := range events {
 		if e.Kind == event.AtrialFibrillation && e.From >= episode.From.UnixMicro() {

@@ -16,7 +16,7 @@ import (
 // without beats. The gateway's runs and the verifier's end there, and the SAMPLEs count the epochs since.
 func TestBeatlessEpochs(t *testing.T) {
 	dir := unpack(t, "released-c37d8ccb")
-	printed := decodeCoursesWithEvents(t, readAnswer(t, filepath.Join(dir, "answer-events.json")).Value)[1]
+	printed := decodeTrendsWithEvents(t, readAnswer(t, filepath.Join(dir, "answer-events.json")).Value)[1]
 	must.Equal(t, printed.Patient, "p-0003")
 	must.Equal(t, printed.Beats, 0)
 	end := printed.Epochs[0].From.Unix() / record.WindowGrain

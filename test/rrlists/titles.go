@@ -31,7 +31,7 @@ func Titled() (lists []List) {
 	return lists
 }
 
-// arrival returns when a strap that reports once a second tells of a heartbeat, in seconds.
+// arrival returns when a patch that reports once a second tells of a heartbeat, in seconds.
 func arrival(ms int) float64 {
 	second := ms/1000 + 1
 	return float64(second) + float64(second%3)*0.013

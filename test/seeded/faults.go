@@ -13,4 +13,4 @@ type Fault struct {
 }
 
 // Faults lists the faults that make seeded applies, one at a time.
-var Faults = slices.Concat(backupFaults, wardFaults, strapFaults, radioFaults, accessFaults, ledgerFaults, returnFaults, proofFaults, patientsFaults)
+var Faults = slices.Concat(backupFaults, wardFaults, patchFaults, radioFaults, accessFaults, ledgerFaults, returnFaults, proofFaults, patientsFaults)

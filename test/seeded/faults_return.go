@@ -10,7 +10,7 @@ var returnFaults = []Fault{
 		"return !needsAll(p)", "return false", "chain/consensus", "TestWhatAReturningVerifierMaySign"},
 	{"a reading after a return needs no checkpoint", "chain/consensus",
 		"(last == 0 || !awaitsNote)", "(true || !awaitsNote)", "chain/consensus", "TestAfterAReturnAReadingFollowsOnlyACosignedCut"},
-	{"a machine's file on the issuer's own disk counts as held", "roles/issuer",
+	{"a machine's file on the issuer's own disk counts as held", "roles/operator/issuer",
 		"case files[at].isHere && ", "case false && files[at].isHere && ", "commands/issuer", "TestAMachineIsProtectedOnceAnotherHoldsItsKeys"},
 	{"a return votes", "chain/consensus",
 		"\t\tif n.abstains() {\n\t\t\treturn errAbstains", "\t\tif false {\n\t\t\treturn errAbstains", "chain/consensus", "TestWhatAReturningVerifierMaySign"},

@@ -67,7 +67,7 @@ var layers = []struct {
 	// not import the network: only the roles use both wire and chain.
 	{"chain/record", []string{"chain/merkle"}},
 	// A gateway's notes on an epoch, which accompany its sums.
-	{"chain/course", []string{"chain/record", "crypto/zk", "ecg/event", "ecg/strip", "stat"}},
+	{"chain/trend", []string{"chain/record", "crypto/zk", "ecg/event", "ecg/strip", "stat"}},
 	{"chain/receipt", []string{"chain/...", "stat", "crypto/...", "config", "ecg/strip"}},
 	{ledgerTest, []string{"chain/...", "internal/disk", "test/..."}},
 	{"chain/...", []string{"chain/...", "stat", "crypto/...", "config", "internal/disk", "internal/fanout"}},
@@ -82,14 +82,14 @@ var layers = []struct {
 	{"roles/node/metrics", []string{"internal/cli"}}, // the program's version
 	{"roles/node/nodeconfig", []string{"config", "internal/cli", "internal/disk"}},
 	// fsm.Genesis is the one first record that a ledger accepts.
-	{"roles/node/provision", []string{"config", "crypto/pki", "crypto/zk", "chain", "chain/record", "chain/fsm", "internal/disk", "roles/node/proofkeys", "roles/node/strap"}},
+	{"roles/operator/provision", []string{"config", "crypto/pki", "crypto/zk", "chain", "chain/record", "chain/fsm", "internal/disk", "roles/node/proofkeys", "roles/node/numbered"}},
 	// A founding precedes every node and its ledger, so it opens neither.
-	{"roles/node/founding", []string{"config", "crypto/pki", "chain", "chain/fsm", "chain/record", "wire", "internal/cli", "internal/disk",
-		"roles/node/backup", "roles/node/clock", "roles/node/filesource", "roles/node/nodeconfig", "roles/node/provision"}},
+	{"roles/operator/founding", []string{"config", "crypto/pki", "chain", "chain/fsm", "chain/record", "wire", "internal/cli", "internal/disk",
+		"roles/node/backup", "roles/node/clock", "roles/node/filesource", "roles/node/nodeconfig", "roles/operator/provision"}},
 	// `up`, the demo and the tests run nodes as child processes.
-	{"roles/node/fleet", []string{"internal/cli", "internal/host", "roles/node/provision"}},
+	{"roles/operator/fleet", []string{"internal/cli", "internal/host", "roles/operator/provision"}},
 	// A loan is read from the policy alone.
-	{"roles/node/strap", []string{"config"}},
+	{"roles/node/numbered", []string{"config"}},
 	// What follows from a policy needs no node.
 	{"roles/node/grants", []string{"stat", "config", "chain/disclosure", "chain/fsm", "internal/cli"}},
 	// Every role needs the ledger's time, its open queries and a way to write to it.
@@ -115,7 +115,7 @@ var layers = []struct {
 	// The querier returns facts. The words and the exit code are chosen above it, so it has neither internal/cli nor explain.
 	{"roles/querier/failure", []string{"stat", "config", "chain/fsm", "chain/record", reports}},
 	{"roles/querier", []string{"roles/querier/failure", "stat", "crypto/...", "chain/...", "wire", "config", "internal/disk", reports,
-		"roles/node", "roles/node/health", "roles/node/clock", "roles/node/grants", "roles/node/proofkeys", "roles/node/quorum", "roles/node/strap"}},
+		"roles/node", "roles/node/health", "roles/node/clock", "roles/node/grants", "roles/node/proofkeys", "roles/node/quorum", "roles/node/numbered"}},
 
 	// In the laboratory, the virtual radio plays heart signals without knowing the receiver, and the
 	// list of attacks does not import the doubles that perform them.
@@ -130,7 +130,8 @@ var layers = []struct {
 	{"commands/dashboard/stick", []string{"config", "crypto/pki"}},
 	// A restore prepares the verifiers' and the gateways' files. Otherwise up knows the roles only as processes. It needs stat
 	// to ask the ledger which queries it may print.
-	{"commands/up", []string{"stat", "roles/gateway", "roles/verifier", "roles/node/...", "chain/...", "wire", "crypto/...", "internal/...", "config", "ecg/..."}},
+	{"commands/up", []string{"stat", "roles/gateway", "roles/verifier", "roles/node/...", "roles/operator/fleet", "roles/operator/founding", "roles/operator/provision",
+		"chain/...", "wire", "crypto/...", "internal/...", "config", "ecg/..."}},
 	{".", []string{"commands", "internal/cli"}},
 	{"deploy/notices", nil},
 	{"deploy/image", nil},
@@ -153,7 +154,7 @@ var keepers = []struct {
 }{
 	{"github.com/spf13/cobra", []string{"commands/root.go", "commands/usage.go", "deploy/man/*.go", "test/wardtest/command.go", "commands/*/command*.go", "lab/*/command*.go", "lab/*/*/command*.go", "roles/*/command*.go", "roles/*/*/*/command*.go"}, "commands are thin"},
 	{"github.com/spf13/viper", []string{"roles/node/nodeconfig/*.go"}, "its traps are handled in one place"},
-	{"github.com/goccy/go-yaml", []string{"config/*.go", "internal/cli/*.go", "roles/node/provision/*.go", "commands/ecg/*.go"}, "configuration is read in one place; `statnet ecg` reads a developer's tuning file, which is none"},
+	{"github.com/goccy/go-yaml", []string{"config/*.go", "internal/cli/*.go", "roles/operator/provision/*.go", "commands/ecg/*.go"}, "configuration is read in one place; `statnet ecg` reads a developer's tuning file, which is none"},
 	{"github.com/go-ble/ble/...", []string{"ecg/ble/radio/*.go", "lab/radio/patch/*.go"}, "any device in range can crash it: it runs in the radio child, and in simulated patches"},
 	{"github.com/godbus/dbus/...", []string{"ecg/ble/bluez/*.go", "test/bluez/*.go", "test/bluez/*/*.go"}, "one package talks to bluetoothd; the tests' strap is a client of its own"},
 	{"github.com/ldsec/lattigo/...", []string{"crypto/he/ring.go"}, "of a library that trusts its input only the ring is used, on polynomials that were checked"},
@@ -161,7 +162,7 @@ var keepers = []struct {
 	{"github.com/google/go-containerregistry/...", []string{"deploy/image/*.go"}, "it builds the release, and is no part of the program"},
 	{"golang.org/x/text/encoding/...", []string{"internal/bom/bom.go", "roles/querier/report/names/rows.go"}, "bytes become text in one place; only names.csv has a fallback"},
 	{"math/rand", nil, "randomness is crypto/rand or an argument"},
-	{"math/rand/v2", []string{"wire/link.go", "ecg/synth/*.go", "ecg/rhythm/refit/*.go", "crypto/zk/sample.go", "test/harness/input.go", "test/rrlists/*.go", "test/wardsim/*.go"}, "randomness is crypto/rand or an argument; weak is enough for the jitter of a reconnection, for synthetic hearts, wards and training runs that must be repeatable, and for the synthetic statements of a self-test"},
+	{"math/rand/v2", []string{"wire/link.go", "ecg/synth/*.go", "test/rhythm/refit/*.go", "crypto/zk/sample.go", "test/harness/input.go", "test/rrlists/*.go", "test/wardsim/*.go"}, "randomness is crypto/rand or an argument; weak is enough for the jitter of a reconnection, for synthetic hearts, wards and training runs that must be repeatable, and for the synthetic statements of a self-test"},
 }
 
 // root is the module's. Each test goes there by itself: go test's cache does not see where

@@ -38,11 +38,11 @@ func (w *homeWard) watch(t *testing.T) {
 	w.WaitFor(func() error { return push.has("/alive", "") })
 }
 
-// lend gives a patient strap 1 or none.
-func (w *homeWard) lend(patient, strap string) {
+// lend gives a patient patch 1 or none.
+func (w *homeWard) lend(patient, patch string) {
 	w.T.Helper()
-	w.WaitFor(func() error { // the gateway may not have reported the strap as free yet
-		args := slices.Concat([]string{"patient", "admit", patient, "--gateway", "gw-1", "--strap", strap, "--config", w.File("op-1")}, w.officer())
+	w.WaitFor(func() error { // the gateway may not have reported the patch as free yet
+		args := slices.Concat([]string{"patient", "admit", patient, "--gateway", "gw-1", "--strap", patch, "--config", w.File("op-1")}, w.officer())
 		if out, errs, code := harness.Run(w.T, args...); code != 0 {
 			return fmt.Errorf("admit = %d\n%s%s", code, out, errs)
 		}
@@ -78,7 +78,7 @@ func (w *homeWard) awaitBeatAfter(patient string, after time.Time) (last time.Ti
 	return last
 }
 
-// TestDamagedCopiesOfTheLedgerAreFetchedAgain uses a strap that has had another wearer, whom the new copy passes.
+// TestDamagedCopiesOfTheLedgerAreFetchedAgain uses a patch that has had another wearer, whom the new copy passes.
 func TestDamagedCopiesOfTheLedgerAreFetchedAgain(t *testing.T) {
 	level.SkipUnlessLong(t, "waits for three reports of a gateway")
 	t.Parallel()

@@ -22,7 +22,7 @@ import (
 	"statnet/crypto/pki"
 	"statnet/crypto/zk"
 	"statnet/roles/node/backup"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/fsmtest"
 	"statnet/test/harness"
 	"statnet/test/must"

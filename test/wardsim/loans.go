@@ -6,14 +6,14 @@ import (
 
 	"statnet/config"
 	"statnet/roles/node/health"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/test/must"
 )
 
-// firstStrap is the lowest number that is lent. Free straps have lower ones, and no number begins with another.
-const firstStrap strap.Number = 1000
+// firstPatch is the lowest number that is lent. Free patches have lower ones, and no number begins with another.
+const firstPatch numbered.Patch = 1000
 
-// swapEvery is how often a patient gets another stock strap.
+// swapEvery is how often a patient gets another numbered patch.
 const swapEvery = 20 * time.Minute
 
 // editLoans changes the loans of the next policy.
@@ -23,26 +23,26 @@ func (w *Ward) editLoans(edit func(*config.Cluster)) {
 	w.ledger.Unruled = c.Cohorts
 }
 
-// lend gives a patient a new stock strap in the next policy.
+// lend gives a patient a new numbered patch in the next policy.
 func (w *Ward) lend(p *Patient) {
-	w.lastStrap++
-	p.lent, p.Strap = w.lastStrap, w.lastStrap.String()
-	w.editLoans(func(c *config.Cluster) { must.OK(w.t, strap.Lend(c, p.lent, p.ID)) })
+	w.lastPatch++
+	p.lent, p.Patch = w.lastPatch, w.lastPatch.String()
+	w.editLoans(func(c *config.Cluster) { must.OK(w.t, numbered.Lend(c, p.lent, p.ID)) })
 }
 
-// swapStrap may change the strap of a patient who has a lent one. That needs the ledger.
-func (w *Ward) swapStrap() {
-	borrowers := slices.DeleteFunc(w.sorted(), func(p *Patient) bool { return p.lent == strap.None })
+// swapPatch may change the patch of a patient who has a lent one. That needs the ledger.
+func (w *Ward) swapPatch() {
+	borrowers := slices.DeleteFunc(w.sorted(), func(p *Patient) bool { return p.lent == numbered.None })
 	isDue := w.Now.Truncate(swapEvery).Equal(w.Now)
 	if !isDue || len(borrowers) == 0 || w.lastKnown != nil {
 		return
 	}
-	w.lend(borrowers[int(w.lastStrap)%len(borrowers)])
+	w.lend(borrowers[int(w.lastPatch)%len(borrowers)])
 	w.catchUp()
 	w.ledger.Amend()
 }
 
-// followLoan makes a gateway that has the ledger record the strap of the policy. now is the time on its clock.
+// followLoan makes a gateway that has the ledger record the patch of the policy. now is the time on its clock.
 func (g *gateway) followLoan(p *Patient, now time.Time) {
 	began := now.Add(-30 * time.Second)
 	switch {
@@ -55,8 +55,8 @@ func (g *gateway) followLoan(p *Patient, now time.Time) {
 	}
 }
 
-// freeStrap returns the state of a gateway's spare strap.
-func (w *Ward) freeStrap(g *gateway) health.PatchState {
-	n := strap.Number(1 + slices.Index(w.gateways, g))
-	return health.PatchState{Patient: n.Label(), Patch: n.Label(), Strap: n, State: "waiting: the policy does not give its patient to this gateway"}
+// freePatch returns the state of a gateway's spare patch.
+func (w *Ward) freePatch(g *gateway) health.PatchState {
+	n := numbered.Patch(1 + slices.Index(w.gateways, g))
+	return health.PatchState{Patient: n.Label(), Patch: n.Label(), Number: n, State: "waiting: the policy does not give its patient to this gateway"}
 }

@@ -15,7 +15,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/roles/node/health"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/test/fsmtest"
 	"statnet/test/level"
 	"statnet/test/must"
@@ -38,7 +38,7 @@ const (
 
 // Patient is the truth about an admitted patient.
 type Patient struct {
-	ID, Strap, Gateway string
+	ID, Patch, Gateway string
 
 	Recorded   time.Time // the last minute in which she was recorded, or that of her admission
 	LinkDown   time.Time // the last minute in which her link was down
@@ -46,13 +46,13 @@ type Patient struct {
 	IsObserved bool      // she is recorded, and a report that shows it reaches the operator
 
 	heard time.Time // the last minute in which a gateway stored her heartbeats, or that of her admission
-	isOff bool      // her strap is not worn, or she is out of range
+	isOff bool      // her patch is not worn, or she is out of range
 	isFar bool      // it is the latter, so that her link is down
 	fault string    // the state that her gateway reports while it cannot record her
 
-	lent      strap.Number // by the policy; None if she has an entry of her own
-	followed  strap.Number // the stock strap that her gateway records for her
-	lentSince time.Time    // on the clock of her gateway
+	lent      numbered.Patch // by the policy; None if she has an entry of her own
+	followed  numbered.Patch // the numbered patch that her gateway records for her
+	lentSince time.Time      // on the clock of her gateway
 }
 
 // gateway is the truth about a gateway.
@@ -88,7 +88,7 @@ type Ward struct {
 	ledger    *fsmtest.Ward
 	gateways  []*gateway
 	admitted  int
-	lastStrap strap.Number
+	lastPatch numbered.Patch
 
 	lead      time.Duration   // of the operator's clock
 	lastKnown *config.Cluster // while the operator cannot read the ledger
@@ -118,7 +118,7 @@ func Calm(t testing.TB) *Ward {
 func newWard(t testing.TB, seed uint64) *Ward {
 	l := fsmtest.NewWard(fsmtest.Keyed(t, fsmtest.Options{Gateways: 2, Patients: 3}))
 	w := &Ward{Now: time.UnixMilli(int64(l.NowMS)).UTC().Truncate(time.Minute).Add(time.Minute), Patients: map[string]*Patient{},
-		t: t, random: rand.New(rand.NewPCG(seed, 0)), ledger: l, lastStrap: firstStrap - 1} //nolint:gosec // a seed must repeat its day
+		t: t, random: rand.New(rand.NewPCG(seed, 0)), ledger: l, lastPatch: firstPatch - 1} //nolint:gosec // a seed must repeat its day
 	for _, g := range l.Cluster.Gateways {
 		w.gateways = append(w.gateways, &gateway{id: g.ID, lastBeat: map[string]time.Time{}})
 		for _, id := range g.Patients {
@@ -130,7 +130,7 @@ func newWard(t testing.TB, seed uint64) *Ward {
 
 func (w *Ward) add(id, gateway string) *Patient {
 	w.admitted++
-	w.Patients[id] = &Patient{ID: id, Strap: fmt.Sprintf("strap-%03d", w.admitted), Gateway: gateway, Recorded: w.Now, heard: w.Now}
+	w.Patients[id] = &Patient{ID: id, Patch: fmt.Sprintf("strap-%03d", w.admitted), Gateway: gateway, Recorded: w.Now, heard: w.Now}
 	return w.Patients[id]
 }
 
@@ -161,7 +161,7 @@ func (w *Ward) sorted() (all []*Patient) {
 func (w *Ward) Step() {
 	w.Now = w.Now.Add(time.Minute)
 	w.changeRoster()
-	w.swapStrap()
+	w.swapPatch()
 	if !w.isCalm {
 		w.upset()
 	}
@@ -187,9 +187,9 @@ func (w *Ward) run(g *gateway) {
 		}
 		isRecorded := isHeard && p.fault == ""
 		p.IsObserved = isRecorded && g.trouble == none && g.lead == 0 && w.lead == 0 && w.lastKnown == nil
-		state := health.PatchState{Patient: p.ID, Patch: p.Strap, State: "connected", LastBeat: g.lastBeat[p.ID]}
-		if p.followed != strap.None {
-			state.Patch, state.Strap, state.LentSince = p.followed.Label(), p.followed, p.lentSince
+		state := health.PatchState{Patient: p.ID, Patch: p.Patch, State: "connected", LastBeat: g.lastBeat[p.ID]}
+		if p.followed != numbered.None {
+			state.Patch, state.Number, state.LentSince = p.followed.Label(), p.followed, p.lentSince
 		}
 		if p.isOff && p.isFar {
 			state.State, p.LinkDown = "down: out of range", w.Now
@@ -199,7 +199,7 @@ func (w *Ward) run(g *gateway) {
 		}
 		report.Patches = append(report.Patches, state)
 	}
-	report.Patches = append(report.Patches, w.freeStrap(g))
+	report.Patches = append(report.Patches, w.freePatch(g))
 	switch g.trouble {
 	case none:
 		g.relayed = w.seal(report, "gateway/"+g.id)
@@ -259,7 +259,7 @@ func (w *Ward) changeRoster() {
 		w.place(p, g)
 	case len(w.Patients) > beds/2 && w.Once(90):
 		delete(w.Patients, p.ID)
-		w.editLoans(func(c *config.Cluster) { strap.Return(c, p.ID) })
+		w.editLoans(func(c *config.Cluster) { numbered.Return(c, p.ID) })
 		w.catchUp()
 		w.ledger.Discharge(p.ID)
 	case w.Once(30):
@@ -278,8 +278,8 @@ func (w *Ward) enrol() {
 
 func (w *Ward) place(p *Patient, g *gateway) {
 	p.Gateway, p.IsHidden = g.id, w.lastKnown != nil
-	if p.lent != strap.None {
-		w.lend(p) // a strap belongs to one gateway
+	if p.lent != numbered.None {
+		w.lend(p) // a patch belongs to one gateway
 	}
 	p.isOff = p.isOff || !w.isCalm && w.Once(3)
 	w.catchUp()

@@ -1,6 +1,6 @@
 // Package wardtest provisions a cluster on disk for in-process tests, reserves
 // its ports, opens its nodes and runs commands on them. It starts no process;
-// roles/node/fleet does.
+// roles/operator/fleet does.
 package wardtest
 
 import (
@@ -12,7 +12,7 @@ import (
 
 	"statnet/config"
 	"statnet/roles/node"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"

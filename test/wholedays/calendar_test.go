@@ -99,17 +99,17 @@ func (c *calendar) open() {
 	for _, id := range []string{"dr-a", "watch", "researcher"} {
 		c.join("querier", id)
 	}
-	c.awaitStraps(3)
+	c.awaitPatches(3)
 }
 
 func (c *calendar) runGateway() { c.start("gw-1", "statnet", "gateway", "--config", "gw-1/node.yaml") }
 
-func (c *calendar) admitTo(strap int, patient string) {
-	c.sign("patient", "admit", patient, "--gateway", "gw-1", "--doctor", "dr-a", "--ecg", "dr-a", "--strap", strconv.Itoa(strap))
+func (c *calendar) admitTo(patch int, patient string) {
+	c.sign("patient", "admit", patient, "--gateway", "gw-1", "--doctor", "dr-a", "--ecg", "dr-a", "--strap", strconv.Itoa(patch))
 }
 
 // recordFirstHour records the last 40 minutes of an hour, or fewer after a slow set-up, and then
-// gives a discharged patient's strap to a new one.
+// gives a discharged patient's patch to a new one.
 func (c *calendar) recordFirstHour() {
 	hour := c.now().Add(20 * time.Minute).Truncate(time.Hour)
 	c.firstHour = span{hour, hour.Add(time.Hour)}
@@ -121,7 +121,7 @@ func (c *calendar) recordFirstHour() {
 	c.sign("policy", "grant", "researcher", "--cohort", "all", "--stat", "variance", "--grain", "5m")
 	c.clock.Until(c.firstHour.To.Add(commitTime))
 	c.sign("patient", "discharge", "p-0003")
-	c.wait(90 * time.Second) // the gateway reports once a minute that the strap is free
+	c.wait(90 * time.Second) // the gateway reports once a minute that the patch is free
 	c.admitTo(3, "p-0004")
 	c.sign("policy", "grant", "watch", "--cohort", "all", "--by-name", "--stat", "course", "--budget", "2000")
 	c.startNursesWatch()

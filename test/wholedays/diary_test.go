@@ -20,7 +20,7 @@ type diary struct {
 	Outages    []period            // the state is what is away: a gateway's id, computer or nas
 	Restores   []time.Time
 	Steps      []step
-	Courses    []course
+	Trends     []trend
 	Samples    []sample
 
 	mu    sync.Mutex
@@ -48,7 +48,7 @@ type period struct {
 	Device string // of a patient: how a notice would name what is at fault
 }
 
-// A patient's state is one of these, or else the rhythm that her strap measures.
+// A patient's state is one of these, or else the rhythm that her patch measures.
 const (
 	away      = "away"
 	off       = "off"
@@ -79,8 +79,8 @@ const (
 	exitUnavailable = 7
 )
 
-// course is the result of a query for trends.
-type course struct {
+// trend is the result of a query for trends.
+type trend struct {
 	Window       span
 	Patients     []string // whose trends were due
 	Recorded     map[string]time.Duration
@@ -88,7 +88,7 @@ type course struct {
 }
 
 // dueOrPresent returns the patients whose trends were due, and any others that the result has.
-func (c course) dueOrPresent() []string {
+func (c trend) dueOrPresent() []string {
 	all := slices.AppendSeq(slices.Clone(c.Patients), maps.Keys(c.Recorded))
 	slices.Sort(all)
 	return slices.Compact(all)

@@ -1,7 +1,7 @@
 // Package wholedays runs a ward of the unchanged program for 42 simulated hours, on the clock of
 // package fastclock. `make nightly-days` runs it, on linux/amd64.
 //
-//	plan ──▶ ward: up, 2 gateways in rooms of 4 straps, 2 watches, desk, dashboard ──▶ diary ──▶ judge
+//	plan ──▶ ward: up, 2 gateways in rooms of 4 patches, 2 watches, desk, dashboard ──▶ diary ──▶ judge
 //
 // The plan has meals, lost links, admissions, a slow rate, outages and a dead card, and crosses
 // midnight and the start of summer time. The ward has no proofs, which would hold the clock.

@@ -48,7 +48,7 @@ func (d *diary) isWithoutNAS(at time.Time) bool {
 }
 
 func (d *diary) judgeTrends(t *testing.T) {
-	for _, c := range d.Courses {
+	for _, c := range d.Trends {
 		for _, patient := range c.dueOrPresent() {
 			var worn time.Duration
 			for _, p := range d.Wear[patient] {
@@ -61,7 +61,7 @@ func (d *diary) judgeTrends(t *testing.T) {
 			}
 		}
 	}
-	t.Logf("%d results", len(d.Courses))
+	t.Logf("%d results", len(d.Trends))
 }
 
 func (d *diary) judgeSteps(t *testing.T) {
@@ -152,7 +152,7 @@ func judgeGrowth(t *testing.T, name string, life []usage) {
 func (d *diary) judgeReads(t *testing.T) {
 	const large, mostReads = 1 << 20, 4
 	var times []float64
-	for _, c := range d.Courses {
+	for _, c := range d.Trends {
 		if c.Stored < large {
 			continue
 		}

@@ -10,7 +10,7 @@ import (
 	"statnet/test/must"
 )
 
-// setUp starts a ward with six residents, as the guides for operators advise.
+// setUp starts a ward with six patients, as the guides for operators advise.
 func (w *ward) setUp() {
 	w.write("ward.yaml", "version: 1\nname: home.example\nhost: "+host+"\nqueriers: [{id: dr-a}]\n")
 	w.keepPassphrase("computer", w.boot("--backup-to", "nas"))
@@ -19,7 +19,7 @@ func (w *ward) setUp() {
 	}
 	w.join("querier", "dr-a")
 	w.join("querier", "watch")
-	w.awaitStraps(2 * strapsPerRoom)
+	w.awaitPatches(2 * patchesPerRoom)
 	w.admit("p-0001", 1, "sinus")
 	w.admit("p-0002", 2, "ectopy")
 	w.admit("p-0003", 3, "sinus")
@@ -53,9 +53,9 @@ func (w *ward) followPlan(at time.Time) {
 	w.once(at.Format("Jan 2 15:04"))
 	isLunch := at.Hour() == 12
 	if at.Minute()%10 == 5 && !isLunch { // a link is lost for a moment
-		w.setStraps(away, 5)
+		w.setPatches(away, 5)
 		w.wait(30 * time.Second)
-		w.setStraps("sinus", 5)
+		w.setPatches("sinus", 5)
 	}
 }
 
@@ -64,23 +64,23 @@ func (w *ward) everyDay(at string) {
 	case "01:05", "04:30", "07:30", "11:30", "15:30", "19:30", "23:55":
 		w.askAsDoctor()
 	case "03:20":
-		w.setStraps(slow, 6)
+		w.setPatches(slow, 6)
 	case "03:40":
-		w.setStraps("sinus", 6)
+		w.setPatches("sinus", 6)
 	case "08:30":
 		w.openToday()
 	case "09:00":
-		w.setStraps(off, 2)
+		w.setPatches(off, 2)
 	case "09:10":
-		w.setStraps("ectopy", 2)
+		w.setPatches("ectopy", 2)
 	case "12:00":
-		w.setStraps(away, 1, 5)
+		w.setPatches(away, 1, 5)
 	case "12:50":
-		w.setStraps("sinus", 1, 5)
+		w.setPatches("sinus", 1, 5)
 	case "17:30":
-		w.setStraps(away, 1)
+		w.setPatches(away, 1)
 	case "19:00":
-		w.setStraps("sinus", 1)
+		w.setPatches("sinus", 1)
 	}
 }
 
@@ -89,15 +89,15 @@ func (w *ward) once(at string) {
 	case "Mar 28 10:00":
 		w.admit("p-0007", 4, "sinus")
 	case "Mar 28 14:00":
-		w.setStraps(away, 3)
+		w.setPatches(away, 3)
 		w.sign("patient", "discharge", "p-0003")
-		w.lend("p-0003", noStrap)
+		w.lend("p-0003", noPatch)
 	case "Mar 28 16:00":
 		w.stopGateway(2, "term")
 	case "Mar 28 16:05":
 		w.startGateway(2)
 	case "Mar 28 20:30":
-		w.setStraps(away, 2)
+		w.setPatches(away, 2)
 	case "Mar 28 21:00":
 		w.diary.beginOutage(nas, w.now())
 		w.mountMemory("nas")
@@ -106,27 +106,27 @@ func (w *ward) once(at string) {
 		w.diary.endOutage(nas, w.now())
 
 	case "Mar 29 06:00":
-		w.setStraps("ectopy", 2)
+		w.setPatches("ectopy", 2)
 	case "Mar 29 08:45":
-		night := w.askCourse(w.admitted(), "--from", "yesterday 22:00", "--to", "6:00")
+		night := w.askTrend(w.admitted(), "--from", "yesterday 22:00", "--to", "6:00")
 		if when(night.From) != "Mar 28 22:00" || when(night.To) != "Mar 29 06:00" {
 			w.t.Errorf("the result about the night has the window %v", night)
 		}
 		w.ask("--stat", "profile", "--window", "yesterday")
-		w.askCourse([]string{"p-0003"}, "--patient", "p-0003", "--window", "yesterday")
+		w.askTrend([]string{"p-0003"}, "--patient", "p-0003", "--window", "yesterday")
 	case "Mar 29 09:30": // longer than the wait by day
-		w.setStraps(away, 6)
+		w.setPatches(away, 6)
 	case "Mar 29 10:00":
 		w.admit("p-0008", 3, "sinus")
 	case "Mar 29 11:50":
-		w.setStraps("sinus", 6)
+		w.setPatches("sinus", 6)
 	case "Mar 29 13:20":
 		w.replaceCard(2)
 	case "Mar 29 14:00":
-		w.setStraps(away, 4)
+		w.setPatches(away, 4)
 		w.sign("patient", "move", "p-0007", "--gateway", "gw-2", "--strap", "8")
 		w.lend("p-0007", 8)
-		w.setStraps("sinus", 8)
+		w.setPatches("sinus", 8)
 	case "Mar 29 16:00":
 		w.stopGateway(1, "kill")
 	case "Mar 29 16:40":

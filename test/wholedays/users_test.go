@@ -23,7 +23,7 @@ func (w *ward) keepSeen(name, text string) {
 
 func (w *ward) askAsDoctor() {
 	w.ask("--stat", "variance", "--window", "24h")
-	w.askCourse(w.admitted(), "--window", "24h")
+	w.askTrend(w.admitted(), "--window", "24h")
 }
 
 // ask runs a query of the doctor, and returns its result, or "" if it has none.
@@ -37,8 +37,8 @@ func (w *ward) ask(args ...string) string {
 	return result
 }
 
-// askCourse queries trends, which must be those of the patients, and returns the result's window.
-func (w *ward) askCourse(patients []string, args ...string) span {
+// askTrend queries trends, which must be those of the patients, and returns the result's window.
+func (w *ward) askTrend(patients []string, args ...string) span {
 	read, stored := w.readByVerifiers(), w.storedAnswers()
 	text := w.ask(append([]string{"--stat", "course"}, args...)...)
 	if text == "" {
@@ -52,12 +52,12 @@ func (w *ward) askCourse(patients []string, args ...string) span {
 		}
 	}
 	must.OK(w.t, json.Unmarshal([]byte(text), &result))
-	c := course{Window: result.Window, Patients: patients, Recorded: map[string]time.Duration{},
+	c := trend{Window: result.Window, Patients: patients, Recorded: map[string]time.Duration{},
 		Read: w.readByVerifiers() - read, Stored: w.storedAnswers() - stored}
 	for _, v := range result.Value {
 		c.Recorded[v.Patient] = time.Duration(v.Seconds * float64(time.Second))
 	}
-	w.diary.Courses = append(w.diary.Courses, c)
+	w.diary.Trends = append(w.diary.Trends, c)
 	return c.Window
 }
 

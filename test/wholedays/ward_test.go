@@ -41,8 +41,8 @@ type ward struct {
 	passphrases     map[string]string // of the backups, by machine
 	desk, dashboard *browser
 
-	strapOf map[string]int // by admitted patient
-	states  map[int]string // by strap
+	patchOf map[string]int // by admitted patient
+	states  map[int]string // by patch
 	isOff   map[int]bool   // by room: its gateway has no power
 }
 
@@ -55,7 +55,7 @@ type service struct {
 func newWard(t *testing.T, programs, records string) *ward {
 	w := &ward{t: t, programs: programs, records: records, diary: &diary{Wear: map[string][]period{}},
 		services: map[string]*service{}, passphrases: map[string]string{},
-		strapOf: map[string]int{}, states: map[int]string{}, isOff: map[int]bool{}}
+		patchOf: map[string]int{}, states: map[int]string{}, isOff: map[int]bool{}}
 	w.mountMemory("/run")
 	for _, dir := range []string{home, home + "/nas", home + "/usb", w.path("log"), w.path("seen")} {
 		must.OK(t, os.Mkdir(dir, 0o700))

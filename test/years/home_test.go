@@ -102,7 +102,7 @@ func (h *home) last(hours uint64) record.Span {
 }
 
 func (h *home) trendOf(window record.Span) *record.Query {
-	return fsmtest.Asking(h.Want(fsmtest.Doctor, window, h.Named...), stat.Course, 0)
+	return fsmtest.Asking(h.Want(fsmtest.Doctor, window, h.Named...), stat.Trend, 0)
 }
 
 // trend logs the five records of a trend: CUT, QUERY, CUT, END, CUT.

@@ -30,7 +30,7 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/roles/node"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/roles/querier"
 	"statnet/roles/querier/explain"
 	"statnet/stat"
@@ -67,7 +67,7 @@ func TestFirstQueryWaitsForTheLedger(t *testing.T) {
 		q := &querier.Querier{ID: "dr-a", Dir: t.TempDir(), Cluster: h.Cluster, Origin: h.State.Origin(), Policy: f.Policy(1), Signer: fsmtest.Signer(fsmtest.Doctor),
 			Ledger: f, Verifiers: c, ServerUp: c.ServerUp, HE: params, Now: c.Now, Log: slog.New(slog.DiscardHandler)}
 		from, to := querier.WindowEndingNow(time.Hour, c.Now())
-		_, err = q.Run(ctx, querier.Request{Spec: stat.Spec{Statistic: stat.Course, Signal: stat.RR}, From: from, To: to, Timeout: time.Minute})
+		_, err = q.Run(ctx, querier.Request{Spec: stat.Spec{Statistic: stat.Trend, Signal: stat.RR}, From: from, To: to, Timeout: time.Minute})
 		if len(c.Taken) == 0 {
 			var said strings.Builder
 			code := cli.Report(&said, explain.Error(err))

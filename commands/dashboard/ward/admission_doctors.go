@@ -7,7 +7,7 @@ import (
 
 	"statnet/commands/roster"
 	"statnet/config"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/roles/querier/report/names"
 )
 
@@ -69,7 +69,7 @@ func (p *wardPage) addMissingReaders(c *config.Cluster, known names.Persons) {
 	var untreated, unwatched []string
 	for _, id := range c.Admitted() {
 		whom := nameResident(id, known.Of(id))
-		if needsDoctor := namesAnybody || len(strap.LentTo(c, id)) > 0; needsDoctor && len(doctorsOf(c, id)) == 0 {
+		if needsDoctor := namesAnybody || len(numbered.LentTo(c, id)) > 0; needsDoctor && len(doctorsOf(c, id)) == 0 {
 			untreated = append(untreated, whom)
 		}
 		if hasWatch(c) && !roster.IsWatched(c, id) {

@@ -12,7 +12,7 @@ import (
 	"statnet/commands/roster"
 	"statnet/config"
 	"statnet/roles/node/health"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 )
 
 // The values of a form's field "action".
@@ -25,7 +25,7 @@ const (
 )
 
 var (
-	formActions = map[string]roster.Action{admitForm: roster.Admit, returnForm: roster.Admit, strapForm: roster.ChangeStrap, moveForm: roster.Move, dischargeForm: roster.Discharge}
+	formActions = map[string]roster.Action{admitForm: roster.Admit, returnForm: roster.Admit, strapForm: roster.ChangePatch, moveForm: roster.Move, dischargeForm: roster.Discharge}
 	formTitles  = map[string]string{admitForm: "Admit a resident", returnForm: "Admit again", strapForm: "Change strap", moveForm: "Move", dischargeForm: "Discharge"}
 )
 
@@ -82,7 +82,7 @@ func (s *Pages) findForm(id string) (draft, *roster.Change) {
 // gatewayChoice is a gateway with its free straps.
 type gatewayChoice struct {
 	ID      string
-	Free    []strap.Number
+	Free    []numbered.Patch
 	IsKnown bool // Free follows from the policy in force
 }
 
@@ -190,10 +190,10 @@ func (s *Pages) formOf(typed url.Values, census health.Census) formPage {
 	return p
 }
 
-func freeStrapsAt(census health.Census, gateway string) (free []strap.Number) {
+func freeStrapsAt(census health.Census, gateway string) (free []numbered.Patch) {
 	for _, s := range census.Free {
 		if s.Gateway == gateway {
-			free = append(free, s.Strap)
+			free = append(free, s.Number)
 		}
 	}
 	return free

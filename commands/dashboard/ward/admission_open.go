@@ -10,7 +10,7 @@ import (
 	"statnet/commands/dashboard/web"
 	"statnet/commands/roster"
 	"statnet/internal/cli"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/roles/querier/report/names"
 )
 
@@ -103,7 +103,7 @@ func nameChange(c *roster.Change, known names.Persons) string {
 		return "the admission of " + nameNewcomer(c, room)
 	case c.Action == roster.Discharge:
 		return "the discharge of " + nameResident(c.Patient, who)
-	case c.Action == roster.ChangeStrap:
+	case c.Action == roster.ChangePatch:
 		return "the change of strap for " + nameResident(c.Patient, who)
 	case room == "":
 		return "the move of " + nameResident(c.Patient, who)
@@ -139,7 +139,7 @@ func (s *Pages) describeOpen(c *roster.Change, known names.Persons) (need, link)
 
 // strapsToPutBack names the straps that a preview has told the staff to take off, if they are still hers.
 func (s *Pages) strapsToPutBack(c *roster.Change) string {
-	if !slices.Equal(strap.LentTo(s.roster(), c.Patient), c.Returned) {
+	if !slices.Equal(numbered.LentTo(s.roster(), c.Patient), c.Returned) {
 		return ""
 	}
 	return joinStraps(c.Returned)
@@ -219,7 +219,7 @@ func (s *Pages) outcomePageOf(c *roster.Change, isCancelled, isLate bool) outcom
 		gateway := link{"Move to another gateway", resident + "/move"}
 		p.Outcome, p.Remedies = "taken", map[roster.Action][]link{
 			roster.Admit:       {room, worn, gateway, {"Discharge, if she is not to stay", resident + "/discharge"}},
-			roster.ChangeStrap: {worn},
+			roster.ChangePatch: {worn},
 			roster.Move:        {room, worn, gateway},
 			roster.Discharge:   {{"Admit " + c.Patient + " again", "/ward/readmit"}},
 		}[c.Action]
@@ -233,7 +233,7 @@ func replaces(c, old *roster.Change) bool {
 	isSameForm := old.Form.Has(formID) && old.Form.Get(formID) == c.Form.Get(formID)
 	lent, _ := typedStrap(c.Form)
 	oldLent, _ := typedStrap(old.Form)
-	isSameStrap := c.Action == roster.Admit && old.Action == roster.Admit && lent != strap.None && lent == oldLent
+	isSameStrap := c.Action == roster.Admit && old.Action == roster.Admit && lent != numbered.None && lent == oldLent
 	isStartedAgain := isSameStrap && strings.EqualFold(nameRoom(newRoomOf(c)), nameRoom(newRoomOf(old))) // a mistyped strap must not cancel another resident
 	return old.Fingerprint != c.Fingerprint && (isSameForm || isStartedAgain || old.Patient == c.Patient)
 }

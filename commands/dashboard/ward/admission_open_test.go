@@ -23,7 +23,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/node"
 	"statnet/roles/node/health"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/roles/querier/report/names"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -359,7 +359,7 @@ func TestWardsWordsAboutANewStay(t *testing.T) {
 type straplessAmender struct{ amender }
 
 func (a straplessAmender) Preview(ctx context.Context, q roster.Request) (*roster.Change, error) {
-	q.Strap = strap.None
+	q.Patch = numbered.None
 	return a.amender.Preview(ctx, q)
 }
 
@@ -425,7 +425,7 @@ func awaitingStrap8(lastBeat time.Time) *health.Cluster {
 	if !lastBeat.IsZero() {
 		since = eightOClock.Add(-time.Hour)
 	}
-	return judgeLoans([]strap.Number{8}, 0, health.PatchState{Patient: "p-1", Patch: "strap-8", Strap: 8, State: "connected", LentSince: since, LastBeat: lastBeat})
+	return judgeLoans([]numbered.Patch{8}, 0, health.PatchState{Patient: "p-1", Patch: "strap-8", Number: 8, State: "connected", LentSince: since, LastBeat: lastBeat})
 }
 
 func TestOnlyAnUnfinishedChangeAdvisesOnItsResidentsStrap(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"statnet/commands/roster"
 	"statnet/config"
 	"statnet/roles/node/health"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/roles/querier/report"
 )
 
@@ -75,11 +75,11 @@ func (s *Pages) storeChange(ctx context.Context, typed url.Values) (*roster.Chan
 
 // explainPreview words the refusal of a change for a resident at a gateway.
 func (s *Pages) explainPreview(err error, gateway string, census health.Census) *mistake {
-	busy, ok := errors.AsType[*roster.BusyStrapError](err)
+	busy, ok := errors.AsType[*roster.BusyPatchError](err)
 	if !ok {
 		return &mistake{need: *explainRefusal(err)}
 	}
-	name := report.Capitalise(busy.Strap.String())
+	name := report.Capitalise(busy.Number.String())
 	switch free := freeStrapsAt(census, gateway); {
 	case busy.Wearer != "":
 		return wrongAt("strap", name+" belongs to "+nameResident(busy.Wearer, s.residentNames().Of(busy.Wearer))+".",
@@ -114,11 +114,11 @@ func (s *Pages) readForm(ctx context.Context, typed url.Values) (q roster.Reques
 		return q, wrong
 	}
 	if q.Action != roster.Admit {
-		if wrong := checkWorn(typed, strap.LentTo(s.roster(), q.Patient)); wrong != nil || q.Action == roster.Discharge {
+		if wrong := checkWorn(typed, numbered.LentTo(s.roster(), q.Patient)); wrong != nil || q.Action == roster.Discharge {
 			return q, wrong
 		}
 	}
-	if q.Action != roster.ChangeStrap {
+	if q.Action != roster.ChangePatch {
 		if wrong := checkRoom(typed); wrong != nil {
 			return q, wrong
 		}
@@ -126,7 +126,7 @@ func (s *Pages) readForm(ctx context.Context, typed url.Values) (q roster.Reques
 			return q, wrongAt("gateway", "No gateway is chosen.", "Choose the gateway near the resident’s room.")
 		}
 	}
-	if q.Strap, wrong = typedStrap(typed); wrong != nil || q.Action != roster.Admit {
+	if q.Patch, wrong = typedStrap(typed); wrong != nil || q.Action != roster.Admit {
 		return q, wrong
 	}
 	q.Doctors, q.ECG = typed["doctor"], typed["ecg"]
@@ -137,17 +137,17 @@ func checkPseudonym(q roster.Request) *mistake {
 	if !config.ValidID(q.Patient) {
 		return wrongAt("", "“"+q.Patient+"” cannot be a pseudonym.", "Open Ward, and start again.")
 	}
-	if _, isLabel := strap.FromLabel(q.Patient); isLabel && q.Action == roster.Admit {
+	if _, isLabel := numbered.FromLabel(q.Patient); isLabel && q.Action == roster.Admit {
 		return wrongAt("", "“"+q.Patient+"” is the label of a strap, and cannot be a pseudonym.", "Open Ward, and start again.")
 	}
 	return nil
 }
 
 // checkWorn guards against a click in the wrong row. Its refusals never give the right number.
-func checkWorn(typed url.Values, lent []strap.Number) *mistake {
+func checkWorn(typed url.Values, lent []numbered.Patch) *mistake {
 	const wrongRow = "You may have pressed the button in another resident’s row. Check the number on her strap and her row on Ward."
 	text := strings.TrimSpace(typed.Get("worn"))
-	n, err := strap.Parse(text)
+	n, err := numbered.Parse(text)
 	switch {
 	case !typed.Has("worn"), text == "" && typed.Has("lost"):
 		return nil
@@ -174,19 +174,19 @@ func checkRoom(typed url.Values) *mistake {
 }
 
 // typedStrap reads the new strap's number. A field that was forgotten does not mean that the resident gets no strap.
-func typedStrap(typed url.Values) (strap.Number, *mistake) {
+func typedStrap(typed url.Values) (numbered.Patch, *mistake) {
 	text, wantsNone := strings.TrimSpace(typed.Get("strap")), typed.Has("none")
 	switch {
 	case wantsNone && text == "":
-		return strap.None, nil
+		return numbered.None, nil
 	case wantsNone:
-		return strap.None, wrongAt("strap", "A number is typed, and “No strap for now” is ticked.", "Remove one of them.")
+		return numbered.None, wrongAt("strap", "A number is typed, and “No strap for now” is ticked.", "Remove one of them.")
 	case text == "":
-		return strap.None, wrongAt("strap", "The strap’s number is missing.", "Type the number on the strap in your hand, or tick “No strap for now”.")
+		return numbered.None, wrongAt("strap", "The strap’s number is missing.", "Type the number on the strap in your hand, or tick “No strap for now”.")
 	}
-	n, err := strap.Parse(text)
+	n, err := numbered.Parse(text)
 	if err != nil {
-		return strap.None, wrongAt("strap", "“"+text+"” is not the number of a strap.", "Type the number on the strap in your hand, such as 7.")
+		return numbered.None, wrongAt("strap", "“"+text+"” is not the number of a strap.", "Type the number on the strap in your hand, such as 7.")
 	}
 	return n, nil
 }

@@ -11,7 +11,7 @@ import (
 	"statnet/commands/roster"
 	"statnet/config"
 	"statnet/roles/node/health"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/roles/querier/report/names"
 )
 
@@ -23,10 +23,10 @@ type residentPage struct {
 	HasEntry bool // this computer has stored her room or name
 	Date     string
 	Doctors  string
-	Readers  string       // who may see her, once heartbeats arrive
-	Gateway  string       // "" unless she is present
-	Strap    strap.Number // that the policy lends her
-	Now      need         // what to do now
+	Readers  string         // who may see her, once heartbeats arrive
+	Gateway  string         // "" unless she is present
+	Strap    numbered.Patch // that the policy lends her
+	Now      need           // what to do now
 	Icon     string
 	HasStick bool
 
@@ -133,7 +133,7 @@ func residentOf(id string, census health.Census, who names.Person, now time.Time
 
 // nextStep returns what the staff must do now about a present resident's strap, and its icon.
 func nextStep(x health.Patient, who names.Person, now time.Time) (icon string, step need) {
-	name, whom := x.Strap.String(), nameResident(x.ID, who)
+	name, whom := x.Number.String(), nameResident(x.ID, who)
 	problem, hasObstacle := describeObstacle(x, whom, now)
 	switch {
 	case x.Condition == health.Unreported:
@@ -145,13 +145,13 @@ func nextStep(x health.Patient, who names.Person, now time.Time) (icon string, s
 			"This page shows the first heartbeats within about two minutes; admit nobody else until then."}
 	case hasObstacle:
 		return "look", problem
-	case x.Obstacle == health.NoStrap:
+	case x.Obstacle == health.NoLoan:
 		return "look", describeNoStrap(x, whom)
 	case x.IsOverridden():
 		return "look", describeOverride(x, whom)
 	case !x.IsRecorded():
 		return "look", needsOf(x, who, now)[0]
-	case x.Strap == strap.None:
+	case x.Number == numbered.None:
 		name = x.Patch.Patch
 	}
 	return "ok", need{"Heartbeats arrive", "They come from " + name + ", and are recorded for " + whom + ". If this resident is not wearing " + name +

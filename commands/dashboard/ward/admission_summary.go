@@ -8,7 +8,7 @@ import (
 
 	"statnet/commands/roster"
 	"statnet/config"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/roles/querier/report/names"
 )
 
@@ -31,15 +31,15 @@ func summarise(c *roster.Change, who names.Person, room string) summary {
 	switch c.Action {
 	case roster.Admit:
 		out = summariseAdmission(c, room)
-	case roster.ChangeStrap:
+	case roster.ChangePatch:
 		out.Heading, out.Verb = "Change the strap of "+whom+"?", "change the strap"
-		if c.Lent != strap.None {
+		if c.Lent != numbered.None {
 			out.Facts = []string{"Nothing is recorded until the page tells you to put on " + c.Lent.String() + "."}
 		}
 	case roster.Move:
 		out.Heading, out.Verb = "Move "+whom+" to "+cmp.Or(nameRoom(room), "gateway "+c.Gateway)+"?", "move"
 		gets := "She moves to gateway " + c.Gateway + "."
-		if c.Lent != strap.None {
+		if c.Lent != numbered.None {
 			gets = "She gets " + c.Lent.String() + ", at gateway " + c.Gateway + "."
 		}
 		out.Facts = []string{gets, "Her doctors stay the same.", "Up to five minutes after the move are missing from results and notices."}
@@ -49,7 +49,7 @@ func summarise(c *roster.Change, who names.Person, room string) summary {
 		out.Facts = slices.Concat([]string{adviseOnPseudonym(c.Patient)}, describeFormerReaders(c.Readers), []string{"Nothing is erased."})
 		return out
 	}
-	if c.Lent == strap.None {
+	if c.Lent == numbered.None {
 		out.Grave = strings.TrimSpace(out.Grave + " She gets no strap, so nothing is recorded unless the operator has assigned her a patch of her own.")
 	}
 	return out
@@ -64,8 +64,8 @@ func summariseAdmission(c *roster.Change, room string) summary {
 		}
 	}
 	number := "none"
-	if c.Lent != strap.None {
-		number = joinNumbers([]strap.Number{c.Lent}, "")
+	if c.Lent != numbered.None {
+		number = joinNumbers([]numbered.Patch{c.Lent}, "")
 	}
 	out.Facts = []string{"Strap: " + number + ", at gateway " + c.Gateway + ".", "Doctors: " + cmp.Or(strings.Join(doctors, "; "), "none") + "."}
 	isWarned := slices.ContainsFunc(c.Readers, func(r roster.Reader) bool { return config.IsWatch(r.ID) }) // with the cause
@@ -75,7 +75,7 @@ func summariseAdmission(c *roster.Change, room string) summary {
 	if len(c.Cohorts) > 0 {
 		out.Facts = append(out.Facts, "She counts in the statistics of the group "+strings.Join(c.Cohorts, " and ")+".")
 	}
-	if c.Lent != strap.None {
+	if c.Lent != numbered.None {
 		out.Facts = append(out.Facts, "Do not put the strap on yet.")
 	}
 	if c.Return != nil {

@@ -26,8 +26,8 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/roles/node/nodeconfig"
-	"statnet/roles/node/provision"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
+	"statnet/roles/operator/provision"
 	"statnet/roles/querier/report/names"
 	"statnet/roles/verifier"
 	"statnet/test/must"
@@ -61,7 +61,7 @@ func openStaffRoom(t *testing.T, signatures int) *staffRoom {
 			must.OK(t, err)
 			r.keys[id], c.Officers = key, append(c.Officers, config.Officer{ID: id, RecordKey: config.Hex(key.Public())})
 		}
-		must.OK(t, strap.Lend(c, 7, "p-0001"))
+		must.OK(t, numbered.Lend(c, 7, "p-0001"))
 	}, Queriers: []string{"dr-a", "watch"}})
 	must.OK(t, w.Server.Close())
 	v, err := verifier.Open(wardtest.Open(t, w.Written, "v1"), w.API, w.Raft, verifier.WithHeartbeat(50*time.Millisecond))

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"statnet/roles/node/health"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/roles/querier/report"
 	"statnet/roles/querier/report/names"
 )
@@ -64,7 +64,7 @@ func silenceOf(x health.Patient, now time.Time) time.Duration {
 
 // nameStrap names a resident's strap as a notice does: "gw-1 strap 7".
 func nameStrap(x health.Patient) string {
-	if x.Wears() != strap.None {
+	if x.Wears() != numbered.None {
 		return x.Gateway + " " + x.Wears().String()
 	}
 	return strings.TrimSpace(x.Gateway + " " + x.Patch.Patch)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"statnet/roles/node/health"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/roles/querier/report/names"
 	"statnet/test/must"
 )
@@ -45,7 +45,7 @@ func TestAStrapThatIsNotOnYetIsNoArrest(t *testing.T) {
 		"back from hospital":            {time.Minute, time.Minute, 100 * time.Hour, 0, "Put strap 7 on"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := judgeLoans([]strap.Number{7}, 0, health.PatchState{Patient: "p-1", Patch: "strap-7", Strap: 7, State: "connected",
+			c := judgeLoans([]numbered.Patch{7}, 0, health.PatchState{Patient: "p-1", Patch: "strap-7", Number: 7, State: "connected",
 				LentSince: eightOClock.Add(-tt.lent), LastBeat: eightOClock.Add(-tt.beat)})
 			c.Patients.Judged[0].Arrived = eightOClock.Add(-tt.arrived)
 			p := wardOf(c, nil, eightOClock)
@@ -56,7 +56,7 @@ func TestAStrapThatIsNotOnYetIsNoArrest(t *testing.T) {
 }
 
 func TestThoseAtLunchShareAProblemAfterARestart(t *testing.T) {
-	c := judgeLoans([]strap.Number{7}, 0, health.PatchState{Patient: "p-1", Patch: "strap-7", Strap: 7, State: "down: out of range",
+	c := judgeLoans([]numbered.Patch{7}, 0, health.PatchState{Patient: "p-1", Patch: "strap-7", Number: 7, State: "down: out of range",
 		LentSince: eightOClock.Add(-time.Minute), LastBeat: eightOClock.Add(-20 * time.Minute)})
 	must.Contains(t, wardOf(c, nil, eightOClock).Needs[0].Title, "No connection")
 }

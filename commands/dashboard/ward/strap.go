@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"statnet/roles/node/health"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/roles/querier/report"
 	"statnet/roles/querier/report/names"
 )
@@ -31,7 +31,7 @@ func isUnfinished(x health.Patient) bool {
 
 // describeObstacle returns the problem of a resident whom her loan keeps from being recorded, and reports whether she has one.
 func describeObstacle(x health.Patient, whom string, now time.Time) (need, bool) {
-	name, cause := x.Strap.String(), asSentence(x.Cause)+" "
+	name, cause := x.Number.String(), asSentence(x.Cause)+" "
 	switch x.Obstacle {
 	case health.InDoubt:
 		return need{"It is unclear which strap records " + whom + ".", cause + "Take the strap off, and change it for a free one."}, true
@@ -52,7 +52,7 @@ func describeObstacle(x health.Patient, whom string, now time.Time) (need, bool)
 // adviseOnWait says what to do until a gateway confirms a change of strap.
 func adviseOnWait(x health.Patient) string {
 	advice := "Do not put a strap on yet."
-	if old := x.Patch.Strap; old != strap.None && old != x.Strap {
+	if old := x.Patch.Number; old != numbered.None && old != x.Number {
 		advice += " Nobody may wear " + old.String() + ", which may still be recorded for " + x.ID + "."
 	}
 	return advice + " If this lasts for more than two minutes, check the gateway’s power and network."
@@ -70,7 +70,7 @@ func (p *wardPage) addStock(census health.Census) {
 	}
 	for _, s := range census.Unavailable {
 		if g := p.card(s.Gateway); g != nil {
-			g.Unavailable = append(g.Unavailable, report.Capitalise(s.Strap.String())+" is not free: "+s.Cause+".")
+			g.Unavailable = append(g.Unavailable, report.Capitalise(s.Number.String())+" is not free: "+s.Cause+".")
 		}
 	}
 }
@@ -88,7 +88,7 @@ func (p *wardPage) addResidentNeed(x health.Patient, who names.Person, now time.
 		p.addLinked(problem, link{"Continue", addressOfResident(x.ID)})
 	case hasObstacle:
 		p.addLinked(problem, changeStrap)
-	case x.Obstacle == health.NoStrap && hasFreeStrap:
+	case x.Obstacle == health.NoLoan && hasFreeStrap:
 		p.addLinked(describeNoStrap(x, whom), changeStrap)
 	default:
 		p.Needs = append(p.Needs, needsOf(x, who, now)...)
@@ -97,7 +97,7 @@ func (p *wardPage) addResidentNeed(x health.Patient, who names.Person, now time.
 
 // describeOverride returns the problem of a resident whose own entry on the gateway wins over her loan.
 func describeOverride(x health.Patient, whom string) need {
-	return need{report.Capitalise(x.Strap.String()) + " is not recorded for " + whom + ".",
+	return need{report.Capitalise(x.Number.String()) + " is not recorded for " + whom + ".",
 		"Gateway " + x.Gateway + " records " + x.Patch.Patch + " instead, which the operator has assigned. Check which of them the resident wears, and tell the operator."}
 }
 
@@ -106,7 +106,7 @@ func (p *wardPage) addLinked(n need, to link) {
 }
 
 // joinStraps names straps in a sentence: "strap 7 and strap 8".
-func joinStraps(all []strap.Number) string {
+func joinStraps(all []numbered.Patch) string {
 	var each []string
 	for _, n := range all {
 		each = append(each, n.String())
@@ -115,7 +115,7 @@ func joinStraps(all []strap.Number) string {
 }
 
 // joinNumbers lists the numbers of straps, with a word before the last: "1, 2 or 3".
-func joinNumbers(all []strap.Number, beforeLast string) (text string) {
+func joinNumbers(all []numbered.Patch, beforeLast string) (text string) {
 	for i, n := range all {
 		switch {
 		case i == 0:

@@ -10,7 +10,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/node"
 	"statnet/roles/node/health"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 	"statnet/roles/querier/report/names"
 	"statnet/test/must"
 )
@@ -18,7 +18,7 @@ import (
 var eightOClock = time.Date(2026, 12, 22, 8, 0, 0, 0, time.Local)
 
 // judgeLoans returns an operator's verdict on gw-1, whose only resident p-1 is lent the given straps.
-func judgeLoans(lent []strap.Number, age time.Duration, report ...health.PatchState) *health.Cluster {
+func judgeLoans(lent []numbered.Patch, age time.Duration, report ...health.PatchState) *health.Cluster {
 	c := &config.Cluster{Gateways: []config.Gateway{{ID: "gw-1", Patients: []string{"p-1"}}}, Operators: []config.Operator{{ID: "op-1"}}}
 	for _, n := range lent {
 		c.Cohorts = append(c.Cohorts, config.Cohort{ID: n.Label(), Patients: []string{"p-1"}})
@@ -36,14 +36,14 @@ func judgeLoans(lent []strap.Number, age time.Duration, report ...health.PatchSt
 // TestOnlyAConfirmedStrapIsPutOn follows a swap from strap 7 to strap 8 on the resident's page and on Ward.
 func TestOnlyAConfirmedStrapIsPutOn(t *testing.T) {
 	lentAt := eightOClock.Add(-time.Minute)
-	free := health.PatchState{Patient: "strap-8", Patch: "strap-8", Strap: 8, State: "waiting: not admitted"}
-	worn := func(n strap.Number, beat time.Time) health.PatchState {
-		return health.PatchState{Patient: "p-1", Patch: n.Label(), Strap: n, State: "connected", LentSince: lentAt, LastBeat: beat}
+	free := health.PatchState{Patient: "strap-8", Patch: "strap-8", Number: 8, State: "waiting: not admitted"}
+	worn := func(n numbered.Patch, beat time.Time) health.PatchState {
+		return health.PatchState{Patient: "p-1", Patch: n.Label(), Number: n, State: "connected", LentSince: lentAt, LastBeat: beat}
 	}
 	none := health.PatchState{Patient: "p-1", State: health.NoPatchState}
 	refused := health.PatchState{Patient: "p-1", State: health.NoPatchState, Withheld: "the ledger is being read"}
 	own := health.PatchState{Patient: "p-1", Patch: "patch-1", State: "connected", LastBeat: eightOClock}
-	eight := []strap.Number{8}
+	eight := []numbered.Patch{8}
 	for name, tt := range map[string]struct {
 		verdict    *health.Cluster
 		step, need string
@@ -53,7 +53,7 @@ func TestOnlyAConfirmedStrapIsPutOn(t *testing.T) {
 		"the old strap":     {judgeLoans(eight, 0, worn(7, eightOClock), free), "Wait for gateway gw-1", "has not confirmed"},
 		"not yet lent":      {judgeLoans(eight, 0, none, free), "Wait for gateway gw-1", "has not confirmed"},
 		"withheld":          {judgeLoans(eight, 0, refused, free), "Gateway gw-1 does not record strap 8 for p-1.", "does not record strap 8"},
-		"two straps":        {judgeLoans([]strap.Number{7, 8}, 0, none, free), "It is unclear which strap records p-1.", "unclear"},
+		"two straps":        {judgeLoans([]numbered.Patch{7, 8}, 0, none, free), "It is unclear which strap records p-1.", "unclear"},
 		"her own entry":     {judgeLoans(eight, 0, own, free), "Strap 8 is not recorded for p-1.", "Strap 8 is not recorded"},
 		"no strap":          {judgeLoans(nil, 0, none, free), "No strap is assigned to p-1.", "No strap is assigned"},
 		"confirmed":         {judgeLoans(eight, 0, worn(8, time.Time{})), "Put strap 8 on the resident", "No heartbeat from p-1 yet."},
@@ -76,8 +76,8 @@ func TestOnlyAConfirmedStrapIsPutOn(t *testing.T) {
 
 func TestWardListsFreeStrapsAndNeedsNoShellToLendOne(t *testing.T) {
 	verdict := judgeLoans(nil, 0, health.PatchState{Patient: "p-1", State: health.NoPatchState})
-	verdict.Patients.Free = []health.StockStrap{{Strap: 2, Gateway: "gw-1"}, {Strap: 10, Gateway: "gw-1"}}
-	verdict.Patients.Unavailable = []health.StockStrap{{Strap: 3, Gateway: "gw-1", Cause: "gw-1 may still record it for p-9"}}
+	verdict.Patients.Free = []health.StockPatch{{Number: 2, Gateway: "gw-1"}, {Number: 10, Gateway: "gw-1"}}
+	verdict.Patients.Unavailable = []health.StockPatch{{Number: 3, Gateway: "gw-1", Cause: "gw-1 may still record it for p-9"}}
 	p := wardOf(verdict, names.Persons{"p-1": {Name: "<i>Huber"}}, eightOClock)
 	p.Admits = true
 	var page strings.Builder
@@ -99,7 +99,7 @@ func TestWardNamesAResidentWithoutADoctor(t *testing.T) {
 		return titles
 	}
 	must.Equal(t, len(untreated()), 0) // a study names nobody
-	must.OK(t, strap.Lend(c, 7, "p-1"))
+	must.OK(t, numbered.Lend(c, 7, "p-1"))
 	must.Equal(t, untreated(), []string{"No doctor may see p-1."})
 	c.Policy[0].Patients = []string{"p-1"}
 	must.Equal(t, untreated(), []string{"No doctor may see p-2."})
@@ -139,10 +139,10 @@ func TestWardNamesEachResidentWithoutADoctorOrTheWatch(t *testing.T) {
 
 func TestTheRefusalOfABusyStrapSaysWhatToDo(t *testing.T) {
 	s := &Pages{node: &node.Node{Config: &config.Node{DataDir: t.TempDir()}}}
-	census := health.Census{Free: []health.StockStrap{{Strap: 1, Gateway: "gw-1"}, {Strap: 2, Gateway: "gw-1"}, {Strap: 4, Gateway: "gw-2"}}}
-	for busy, want := range map[roster.BusyStrapError]need{
-		{Strap: 3, Gateway: "gw-2"}:    {"Strap 3 works only near gw-2.", "For a room near gw-1, take strap 1 or 2."},
-		{Strap: 2, JustReturned: true}: {"Strap 2 has just been returned.", "Press Continue again in a minute."},
+	census := health.Census{Free: []health.StockPatch{{Number: 1, Gateway: "gw-1"}, {Number: 2, Gateway: "gw-1"}, {Number: 4, Gateway: "gw-2"}}}
+	for busy, want := range map[roster.BusyPatchError]need{
+		{Number: 3, Gateway: "gw-2"}:    {"Strap 3 works only near gw-2.", "For a room near gw-1, take strap 1 or 2."},
+		{Number: 2, JustReturned: true}: {"Strap 2 has just been returned.", "Press Continue again in a minute."},
 	} {
 		got := s.explainPreview(&cli.Error{Err: &busy}, "gw-1", census)
 		must.Equal(t, []string{got.Field, got.Title, got.Text}, []string{"strap", want.Title, want.Text})

@@ -32,7 +32,7 @@ func TestAWatchIsStoppedAfter45MinutesWithPatientsAndNoQuery(t *testing.T) {
 	must.Contains(t, after(time.Minute), "has made no query.")
 
 	end := l.LastEpoch() * record.WindowGrain
-	id := l.Ask(fsmtest.Asking(l.Want(fsmtest.Doctor, record.Span{From: end - 3600, To: end}, "p-0002"), stat.Course, 0))
+	id := l.Ask(fsmtest.Asking(l.Want(fsmtest.Doctor, record.Span{From: end - 3600, To: end}, "p-0002"), stat.Trend, 0))
 	l.Settle(id, l.Replies(id))
 	must.Equal(t, after(44*time.Minute), "[]")
 	must.Contains(t, after(time.Minute), "has made no query since")

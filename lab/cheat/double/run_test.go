@@ -14,7 +14,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/lab/cheat"
 	"statnet/roles/node"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/store"
 	"statnet/test/must"
 	"statnet/test/testkit"

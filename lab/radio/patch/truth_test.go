@@ -57,9 +57,9 @@ func TestNothingIsRememberedUnasked(t *testing.T) {
 	}
 }
 
-// TestStrapRemembersToo: a strap sends its intervals, and they are remembered
+// TestPatchRemembersToo: a patch sends its intervals, and they are remembered
 // all the same.
-func TestStrapRemembersToo(t *testing.T) {
+func TestPatchRemembersToo(t *testing.T) {
 	p := newPatch(t, Config{Kind: HeartRate, Seed: 3, Remember: true})
 	for k := range int64(60) {
 		p.frame(k)

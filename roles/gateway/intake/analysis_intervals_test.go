@@ -12,8 +12,8 @@ import (
 	"statnet/test/must"
 )
 
-// strapInAF returns the notifications of a heart rate strap between two times after radioStart.
-func strapInAF(from, to time.Duration) (sent []ble.Frame) {
+// patchInAF returns the notifications of a heart rate patch between two times after radioStart.
+func patchInAF(from, to time.Duration) (sent []ble.Frame) {
 	random := rand.New(rand.NewPCG(uint64(from), 1))
 	for at := from; at < to; {
 		rr := 450 + random.IntN(500) // 1/1024 s
@@ -24,10 +24,10 @@ func strapInAF(from, to time.Duration) (sent []ble.Frame) {
 	return sent
 }
 
-func TestAFOfAStrapSurvivesARestart(t *testing.T) {
+func TestAFOfAPatchSurvivesARestart(t *testing.T) {
 	s, st, k := radioOf(t, "heart-rate-service"), openStore(t), epochAt(radioStart)
 	var state sourceState
-	for _, run := range [][]ble.Frame{strapInAF(-time.Minute, 100*time.Second), strapInAF(140*time.Second, 6*time.Minute)} {
+	for _, run := range [][]ble.Frame{patchInAF(-time.Minute, 100*time.Second), patchInAF(140*time.Second, 6*time.Minute)} {
 		must.OK(t, receive(t, s, state, run...).finish("stop", func(b store.PatientBatch) (err error) {
 			if state, err = readState(sourceRadio, b.State); err == nil {
 				b.Until = 0 // the source's clock does not follow the frames

@@ -11,7 +11,7 @@ import (
 
 func TestOffSkinDoesNotDependOnTheHeart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newStrap(t)
+		s := newPatch(t)
 		for _, tt := range []struct {
 			name   string
 			signal func() int32
@@ -36,7 +36,7 @@ func TestOffSkinDoesNotDependOnTheHeart(t *testing.T) {
 	})
 }
 
-func TestReceivingAndOffSkinFollowAStrap(t *testing.T) {
+func TestReceivingAndOffSkinFollowAPatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := radioOf(t, "heart-rate-service")
 		r := receive(t, s, sourceState{})

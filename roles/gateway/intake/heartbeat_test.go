@@ -129,7 +129,7 @@ func TestNoiseIsNoHeartbeat(t *testing.T) {
 	}
 }
 
-func TestAStrapThatIsPutOnAgainIsHeard(t *testing.T) {
+func TestAPatchThatIsPutOnAgainIsHeard(t *testing.T) {
 	if testing.Short() {
 		t.Skip("analyses hours of ECG")
 	}
@@ -165,7 +165,7 @@ func longestSilence(reports []report) (longest time.Duration) {
 	return longest.Truncate(time.Second)
 }
 
-// replayIntervals replays a list of beats, as a heart rate strap delivers them.
+// replayIntervals replays a list of beats, as a heart rate patch delivers them.
 func replayIntervals(t *testing.T, beats []ecg.Beat) []report {
 	t.Helper()
 	b := batcher{intervals: newIntervalAnalysis()}
@@ -229,7 +229,7 @@ func TestABeatingHeartIsNeverSilentFor15Minutes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("analyses hours of ECG")
 	}
-	// Pacing, bigeminy, AF, flutter, electrode motion, a real strap, complexes with the flag Quality, and AF without ECG.
+	// Pacing, bigeminy, AF, flutter, electrode motion, a real patch, complexes with the flag Quality, and AF without ECG.
 	patterns := []string{"ecg/mitdb/104.hea", "ecg/mitdb/119.hea", "ecg/mitdb/203.hea", "ecg/mitdb/207.hea", "events/nstdb/119e00.hea",
 		"events/polar/h10.hea", "alarms/t817l.hea", "af/04126.csv"}
 	if level.Long {

@@ -17,7 +17,7 @@ import (
 // gateway. A change starts and stops only the affected sources:
 //
 //	waiting ──assigned by a policy──▶ running ──moved, discharged, removed──▶ the last epoch is closed
-//	                                     └──another strap──▶ running, from the stored state
+//	                                     └──another patch──▶ running, from the stored state
 
 // errStopped means that a change was requested after Run had ended.
 var errStopped = errors.New("the gateway is stopping")

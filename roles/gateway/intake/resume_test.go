@@ -16,11 +16,11 @@ import (
 )
 
 // TestAPatchRecordsAfterItsProfilesWereUnreadable admits a patient while somebody edits the file of
-// profiles. Her strap has a built-in profile.
+// profiles. Her patch has a built-in profile.
 func TestAPatchRecordsAfterItsProfilesWereUnreadable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const valid = `- {id: own, kind: heart-rate, data: {char: "2a37"}}` + "\n"
-		file, patches := filepath.Join(t.TempDir(), "profiles.yaml"), []config.Patch{strapOf("p-a", 1)}
+		file, patches := filepath.Join(t.TempDir(), "profiles.yaml"), []config.Patch{patchOf("p-a", 1)}
 		testkit.Write(t, file, valid)
 		w := &liveWard{mem: newMemory()}
 		var isAdmitted atomic.Bool
@@ -62,7 +62,7 @@ func TestDamagedRowsNeedARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, disk := &liveWard{mem: newMemory()}, new(onceDamaged)
 		var err error
-		w.Collector, err = New(Config{Patches: []config.Patch{strapOf("p-a", 1)}, Store: w.mem, Buffer: store.NewBuffer(disk, time.Minute),
+		w.Collector, err = New(Config{Patches: []config.Patch{patchOf("p-a", 1)}, Store: w.mem, Buffer: store.NewBuffer(disk, time.Minute),
 			Clock: testClock{now: time.Now}, Log: new(testkit.Log).Logger()})
 		must.OK(t, err)
 		w.hub.start = func(o ble.Order) Radio { w.radio.Update(o); return &w.radio }

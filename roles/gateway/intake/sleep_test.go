@@ -16,9 +16,9 @@ import (
 	"statnet/test/must"
 )
 
-// strap is a Polar H10 and its radio child, in virtual time. It streams whatever its
+// polarH10 is a Polar H10 and its radio child, in virtual time. It streams whatever its
 // electrodes pick up for as long as it is connected.
-type strap struct {
+type polarH10 struct {
 	t     *testing.T
 	r     *reception
 	boot  time.Time
@@ -39,37 +39,37 @@ type stateChange struct {
 	state string
 }
 
-func (s *strap) Run(context.Context, chan<- ble.Frame) error { return nil }
-func (s *strap) Drop(uint16)                                 { s.t.Error("the link was dropped as unreadable") }
+func (s *polarH10) Run(context.Context, chan<- ble.Frame) error { return nil }
+func (s *polarH10) Drop(uint16)                                 { s.t.Error("the link was dropped as unreadable") }
 
-func (s *strap) Update(ble.Order) {}
+func (s *polarH10) Update(ble.Order) {}
 
-func (s *strap) Sleep(uint16) {
+func (s *polarH10) Sleep(uint16) {
 	s.sleeps, s.redial = append(s.sleeps, time.Now()), time.Now().Add(time.Duration(s.r.profile.Sleep))
 }
 
-func newStrap(t *testing.T) *strap {
+func newPatch(t *testing.T) *polarH10 {
 	source := radioOf(t, "polar-pmd")
 	source.clock = testClock{now: time.Now}
 	gen, err := synth.New(synth.Config{RateMilliHz: 130_000, Seed: 7})
 	must.OK(t, err)
-	s := &strap{t: t, r: receive(t, source, sourceState{}), boot: time.Now(), heart: gen}
+	s := &polarH10{t: t, r: receive(t, source, sourceState{}), boot: time.Now(), heart: gen}
 	source.hub.running.Store(new(Radio(s)))
 	return s
 }
 
 // The signals, in microvolts.
-func (s *strap) beating() int32 { return s.heart.Next() }
-func (s *strap) still() int32   { return int32(s.n*7919%23) - 11 }
-func (s *strap) flat() int32    { return 0 }
+func (s *polarH10) beating() int32 { return s.heart.Next() }
+func (s *polarH10) still() int32   { return int32(s.n*7919%23) - 11 }
+func (s *polarH10) flat() int32    { return 0 }
 
-func (s *strap) fibrillating() int32 {
+func (s *polarH10) fibrillating() int32 {
 	x := 2 * math.Pi * float64(s.n) / 130
 	return int32((500+150*math.Sin(0.31*x))*math.Sin(5.2*x+2*math.Sin(0.43*x)) + 150*math.Sin(6.7*x))
 }
 
-// play lets time pass. A strap that advertises is connected whenever the child may.
-func (s *strap) play(d time.Duration, signal func() int32, advertises bool) {
+// play lets time pass. A patch that advertises is connected whenever the child may.
+func (s *polarH10) play(d time.Duration, signal func() int32, advertises bool) {
 	const samples = 130 // a second in a frame, to keep the test short
 	for range d / time.Second {
 		time.Sleep(time.Second)
@@ -93,11 +93,11 @@ func (s *strap) play(d time.Duration, signal func() int32, advertises bool) {
 	}
 }
 
-func (s *strap) handle(f ble.Frame) {
+func (s *polarH10) handle(f ble.Frame) {
 	must.OK(s.t, s.r.handleFrame(f))
 }
 
-func (s *strap) put(b store.PatientBatch) error {
+func (s *polarH10) put(b store.PatientBatch) error {
 	for _, beat := range b.Beats {
 		if beat.Flags.Accepted() {
 			s.accepted++
@@ -111,7 +111,7 @@ func (s *strap) put(b store.PatientBatch) error {
 	return nil
 }
 
-func (s *strap) total(kind event.Kind) (d time.Duration) {
+func (s *polarH10) total(kind event.Kind) (d time.Duration) {
 	for _, e := range s.events {
 		if e.Kind == kind {
 			d += e.Duration()
@@ -120,9 +120,9 @@ func (s *strap) total(kind event.Kind) (d time.Duration) {
 	return d
 }
 
-// TestSilentStrapIsDisconnected twice in a row: after an hour, never during an event, and with the
+// TestSilentPatchIsDisconnected twice in a row: after an hour, never during an event, and with the
 // same states at the same times whatever the cause. Its beats end in minute 6 of every 100.
-func TestSilentStrapIsDisconnected(t *testing.T) {
+func TestSilentPatchIsDisconnected(t *testing.T) {
 	if testing.Short() {
 		t.Skip("analyses hours of signal")
 	}
@@ -140,7 +140,7 @@ func TestSilentStrapIsDisconnected(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := newStrap(t)
+				s := newPatch(t)
 				silence := s.flat
 				if tt.onSkin {
 					silence = s.still
@@ -160,7 +160,7 @@ func TestSilentStrapIsDisconnected(t *testing.T) {
 						t.Errorf("round %d: got %d intervals, want those of six minutes", i, s.accepted)
 					}
 				}
-				if len(s.states) == 4 { // beats return some seconds after the strap is put on
+				if len(s.states) == 4 { // beats return some seconds after the patch is put on
 					s.states[2].after = s.states[2].after.Truncate(time.Minute)
 				}
 				want := []stateChange{{time.Second, "connected"}, {76 * time.Minute, stateIdle}, {round, "connected"}, {round + 76*time.Minute, stateIdle}}
@@ -172,11 +172,11 @@ func TestSilentStrapIsDisconnected(t *testing.T) {
 	}
 }
 
-// TestStrapThatStaysAwakeIsDisconnectedAgain checks that the strap is disconnected again after each
+// TestPatchThatStaysAwakeIsDisconnectedAgain checks that the patch is disconnected again after each
 // whole epoch without events.
-func TestStrapThatStaysAwakeIsDisconnectedAgain(t *testing.T) {
+func TestPatchThatStaysAwakeIsDisconnectedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newStrap(t)
+		s := newPatch(t)
 		s.play(95*time.Minute, s.flat, true)
 		var got []time.Duration
 		for _, at := range s.sleeps {
@@ -188,8 +188,8 @@ func TestStrapThatStaysAwakeIsDisconnectedAgain(t *testing.T) {
 	})
 }
 
-// TestStrapStaysConnected if the lack of beats is the clock's doing, or its profile has no sleep_s.
-func TestStrapStaysConnected(t *testing.T) {
+// TestPatchStaysConnected if the lack of beats is the clock's doing, or its profile has no sleep_s.
+func TestPatchStaysConnected(t *testing.T) {
 	for _, tt := range []struct {
 		name         string
 		unset        bool
@@ -201,7 +201,7 @@ func TestStrapStaysConnected(t *testing.T) {
 		{"no sleep_s", false, 0, 2 * time.Hour, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			s := newStrap(t)
+			s := newPatch(t)
 			s.play(time.Second, s.flat, true)
 			s.r.source.clock, s.r.profile.Sleep = testClock{now: func() time.Time { return time.Now().Add(tt.step) }, unknown: tt.unset}, tt.sleep
 			time.Sleep(tt.passed)

@@ -45,7 +45,7 @@ var radioFaults = []radioFault{
 }
 
 // faultyRadio stands in for the radio child. It has three patches on one heart: an ECG with
-// timestamps, an ECG without, and a heart rate strap.
+// timestamps, an ECG without, and a heart rate patch.
 type faultyRadio struct {
 	scripted
 	every    int // seconds from one fault to the next

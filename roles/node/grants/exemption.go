@@ -46,7 +46,7 @@ func CohortQueries() []stat.Spec { return append(pooledQueries(), PatientsSpec()
 func pooledQueries() (out []stat.Spec) {
 	for _, statistic := range stat.Statistics() {
 		for _, signal := range []stat.Signal{stat.RR, stat.HR} {
-			if statistic != stat.Course {
+			if statistic != stat.Trend {
 				out = append(out, stat.Spec{Statistic: statistic, Signal: signal})
 			}
 			if statistic == stat.Summary || statistic == stat.Profile {

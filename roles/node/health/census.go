@@ -16,12 +16,12 @@ type Census struct {
 	Judged    []Patient `json:"judged"`     // those whose reports this node may read, by id
 	NotJudged int       `json:"not_judged"` // the number of the others
 
-	// Free holds the stock straps that record nobody by both the newest policy and a live report. Unavailable holds
+	// Free holds the numbered patches that record nobody by both the newest policy and a live report. Unavailable holds
 	// those that are neither free nor worn. Only an operator's reports have all of them.
-	Free        []StockStrap `json:"free_straps,omitempty"`
-	Unavailable []StockStrap `json:"unavailable_straps,omitempty"`
+	Free        []StockPatch `json:"free_straps,omitempty"`
+	Unavailable []StockPatch `json:"unavailable_straps,omitempty"`
 
-	// Spare holds the reported patches whose patients the ledger does not assign to their gateways, but no stock strap.
+	// Spare holds the reported patches whose patients the ledger does not assign to their gateways, but no numbered patch.
 	Spare []Patch `json:"-"`
 
 	isReader, isUnread bool
@@ -113,7 +113,7 @@ func (c Census) countRecorded(patient string) string {
 
 // notes returns the last lines of `statnet status`.
 func (c Census) notes() []string {
-	lines := append(c.strapNotes(), c.Summary())
+	lines := append(c.patchNotes(), c.Summary())
 	const next = "statnet status --patches waits for the ledger, or says why it cannot be read."
 	switch {
 	case c.isUnread:

@@ -3,7 +3,7 @@ package health
 import (
 	"testing"
 
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/must"
 	"statnet/test/wardtest"
 )

@@ -163,7 +163,7 @@ func (p *Patches) lostPatients() (out []string) {
 	return out
 }
 
-// waitingPatches lists the patches that record nothing because of the policy, but no stock strap. It names no patient.
+// waitingPatches lists the patches that record nothing because of the policy, but no numbered patch. It names no patient.
 func (p *Patches) waitingPatches(c Census) (out []string) {
 	for _, x := range p.Patches {
 		if x.Waits() && !c.isStock(x) {

@@ -13,7 +13,7 @@ func (p *Patches) Rows(f cli.Format, now time.Time) cli.Rows {
 	r := cli.Rows{Head: []string{"patient", "patch", "gateway", "state", "battery", "last heartbeat", "encrypted"}}
 	for _, x := range p.Patches {
 		patient, state, battery, encrypted := x.Patient, x.State, "-", "-"
-		if x.IsFreeStrap() && f == cli.Table {
+		if x.IsFreePatch() && f == cli.Table {
 			patient, state = "-", p.describeStock(x)
 		}
 		if x.MadeUp && f == cli.Table {
@@ -32,7 +32,7 @@ func (p *Patches) Rows(f cli.Format, now time.Time) cli.Rows {
 			battery = fmt.Sprintf("%d %%", *x.Battery)
 		}
 		last := "never"
-		if x.IsFreeStrap() && f == cli.Table {
+		if x.IsFreePatch() && f == cli.Table {
 			last = "-"
 		} else if !x.LastBeat.IsZero() {
 			last = x.LastBeat.Format(time.RFC3339)
@@ -60,7 +60,7 @@ func (p *Patches) Rows(f cli.Format, now time.Time) cli.Rows {
 	return r
 }
 
-// describeStock returns the state of a stock strap that recorded nobody at the time of its report.
+// describeStock returns the state of a numbered patch that recorded nobody at the time of its report.
 func (p *Patches) describeStock(x Patch) string {
 	switch {
 	case x.Kind() == Offline:
@@ -73,7 +73,7 @@ func (p *Patches) describeStock(x Patch) string {
 
 // isUnexplained reports whether a patient has no row in the table, or a problem that her row does not show.
 func (p Patient) isUnexplained() bool {
-	return p.At.IsZero() || p.Obstacle != NoObstacle && p.Obstacle != NoStrap
+	return p.At.IsZero() || p.Obstacle != NoObstacle && p.Obstacle != NoLoan
 }
 
 func formatAge(d time.Duration) string {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"statnet/internal/cli"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 )
 
 // Silence is how old a patient's last heartbeat or a gateway's last report may be before it is
@@ -21,7 +21,7 @@ type Condition int
 
 // The conditions of a patient. All but Recorded are problems.
 const (
-	Unknown    Condition = iota // her report has a state or a time that this build cannot interpret, or another strap than the policy
+	Unknown    Condition = iota // her report has a state or a time that this build cannot interpret, or another patch than the policy
 	Recorded                    // a current, verified report has a recent heartbeat
 	Silent                      // her gateway gets no heartbeat from her
 	Omitted                     // her gateway leaves her out of every result
@@ -46,9 +46,9 @@ type Patient struct {
 	Condition Condition `json:"condition"`
 	Cause     string    `json:"cause,omitempty"` // unless she is recorded
 
-	// Strap is the stock strap that the policy lends her, and None if that is in doubt. See also [Patient.Wears].
-	Strap    strap.Number `json:"strap,omitempty"`
-	Obstacle Obstacle     `json:"-"`
+	// Number is the numbered patch that the policy lends her, and None if that is in doubt. See also [Patient.Wears].
+	Number   numbered.Patch `json:"strap,omitempty"`
+	Obstacle Obstacle       `json:"-"`
 
 	Patch   PatchState `json:"-"` // as last reported
 	At      time.Time  `json:"-"` // of that report; zero if there is none
@@ -65,8 +65,8 @@ func (p Patient) HasLowBattery() bool {
 
 // String names a patient who is not recorded, with the cause.
 func (p Patient) String() string {
-	if p.Wears() != strap.None {
-		return fmt.Sprintf("%s: patient %s (%s): %s", p.Gateway, p.ID, p.Strap, p.Cause)
+	if p.Wears() != numbered.None {
+		return fmt.Sprintf("%s: patient %s (%s): %s", p.Gateway, p.ID, p.Number, p.Cause)
 	}
 	return fmt.Sprintf("%s: patient %s: %s", p.Gateway, p.ID, p.Cause)
 }
@@ -86,16 +86,16 @@ func (p *Patches) judge(id, gateway string, now time.Time) Patient {
 	return out
 }
 
-// Judge returns the verdict on the patient of a verified report. It takes the gateway's word for the strap that is hers.
+// Judge returns the verdict on the patient of a verified report. It takes the gateway's word for the patch that is hers.
 func (x Patch) Judge(now time.Time) Patient {
 	condition, cause := x.condition(now)
-	out := Patient{ID: x.Patient, Gateway: x.Gateway, Condition: condition, Strap: x.Strap, Patch: x.PatchState, At: x.At}
+	out := Patient{ID: x.Patient, Gateway: x.Gateway, Condition: condition, Number: x.Number, Patch: x.PatchState, At: x.At}
 	switch {
 	case condition != Silent:
 	case x.Withheld != "":
 		out.Obstacle, cause = Withheld, "the gateway withholds the loan: "+x.Withheld
 	case x.Kind() == NoPatch:
-		out.Obstacle = NoStrap
+		out.Obstacle = NoLoan
 	case x.awaitsBeat() && !x.Kind().LosesData():
 		out.Obstacle = NoBeatYet
 	}

@@ -6,7 +6,7 @@ import (
 
 	"statnet/config"
 	"statnet/roles/node/grants"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 )
 
 // NoRuleWarning returns the warning about a ward.yaml whose patients no querier may query, with a
@@ -28,7 +28,7 @@ func NoRuleWarning(w *config.Ward) string {
 // FirstRule returns the querier, the cohort and the limits that a first rule could have. It reports
 // whether the ward needs one, because it has patients and no rule.
 func FirstRule(w *config.Ward) (rule config.Rule, isNeeded bool) {
-	cohorts := strap.Cohorts(w.Cluster(func(string, string) config.Hex { return nil }))
+	cohorts := numbered.Cohorts(w.Cluster(func(string, string) config.Hex { return nil }))
 	i := slices.IndexFunc(cohorts, func(c config.Cohort) bool { return len(c.Patients) > 0 })
 	if len(w.Policy) > 0 || i < 0 {
 		return rule, false

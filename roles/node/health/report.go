@@ -10,7 +10,7 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 )
 
 // PatchReport is the state of one gateway's patches. It goes only to readers who may know the
@@ -39,12 +39,12 @@ type PatchState struct {
 	// Encrypted is nil unless a Bluetooth link is up and not idle.
 	Encrypted *bool `json:"encrypted,omitempty"`
 
-	// Strap is set for a stock strap, whose Patient is its wearer or, while it records nobody, its label.
-	Strap strap.Number `json:"strap,omitempty"`
-	// LentSince is when this run of the gateway began to record Strap for Patient. An earlier
-	// LastBeat may be from another strap.
+	// Number is set for a numbered patch, whose Patient is its wearer or, while it records nobody, its label.
+	Number numbered.Patch `json:"strap,omitempty"`
+	// LentSince is when this run of the gateway began to record Patch for Patient. An earlier
+	// LastBeat may be from another patch.
 	LentSince time.Time `json:"lent_since,omitzero"`
-	// Withheld says why the gateway does not record the strap that its policy lends to Patient.
+	// Withheld says why the gateway does not record the patch that its policy lends to Patient.
 	Withheld string `json:"strap_withheld,omitempty"`
 }
 

@@ -8,57 +8,57 @@ import (
 	"time"
 
 	"statnet/internal/cli"
-	"statnet/roles/node/strap"
+	"statnet/roles/node/numbered"
 )
 
-// StockStrap is a stock strap that no patient is confirmed to wear.
-type StockStrap struct {
-	Strap   strap.Number `json:"strap"`
-	Gateway string       `json:"gateway"`
-	Cause   string       `json:"cause,omitempty"` // why it is not free
+// StockPatch is a numbered patch that no patient is confirmed to wear.
+type StockPatch struct {
+	Number  numbered.Patch `json:"strap"`
+	Gateway string         `json:"gateway"`
+	Cause   string         `json:"cause,omitempty"` // why it is not free
 
 	Patch Patch `json:"-"` // as last reported
 }
 
-// sortStock returns the reported straps that are free, and those that are neither free nor worn, by number.
-func (r Roster) sortStock(p *Patches, now time.Time) (free, unavailable []StockStrap) {
+// sortStock returns the reported patches that are free, and those that are neither free nor worn, by number.
+func (r Roster) sortStock(p *Patches, now time.Time) (free, unavailable []StockPatch) {
 	for _, x := range p.Patches {
-		if x.Strap == strap.None || r.isWorn(x) {
+		if x.Number == numbered.None || r.isWorn(x) {
 			continue
 		}
-		s := StockStrap{Strap: x.Strap, Gateway: x.Gateway, Cause: cli.Printable(r.whyNotFree(x, p, now)), Patch: x}
+		s := StockPatch{Number: x.Number, Gateway: x.Gateway, Cause: cli.Printable(r.whyNotFree(x, p, now)), Patch: x}
 		if s.Cause == "" {
 			free = append(free, s)
 		} else {
 			unavailable = append(unavailable, s)
 		}
 	}
-	byNumber := func(a, b StockStrap) int {
-		return cmp.Or(cmp.Compare(a.Strap, b.Strap), cmp.Compare(a.Gateway, b.Gateway))
+	byNumber := func(a, b StockPatch) int {
+		return cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.Gateway, b.Gateway))
 	}
 	slices.SortFunc(free, byNumber)
 	slices.SortFunc(unavailable, byNumber)
 	return free, unavailable
 }
 
-// isWorn reports whether the policy and the last report agree on the wearer of a strap.
+// isWorn reports whether the policy and the last report agree on the wearer of a patch.
 func (r Roster) isWorn(x Patch) bool {
-	return strap.Wearer(r.cluster, x.Strap) == x.Patient && slices.Contains(r.cluster.PatientsAt(x.Gateway), x.Patient)
+	return numbered.Wearer(r.cluster, x.Number) == x.Patient && slices.Contains(r.cluster.PatientsAt(x.Gateway), x.Patient)
 }
 
-// whyNotFree returns "" only if the newest policy and a live report both say that a stock strap records nobody.
+// whyNotFree returns "" only if the newest policy and a live report both say that a numbered patch records nobody.
 func (r Roster) whyNotFree(x Patch, p *Patches, now time.Time) string {
-	n := x.Strap
-	borrowers := strap.Borrowers(r.cluster, n)
-	twin := slices.IndexFunc(p.Patches, func(e Patch) bool { return e.Gateway != x.Gateway && e.Strap == n })
+	n := x.Number
+	borrowers := numbered.Borrowers(r.cluster, n)
+	twin := slices.IndexFunc(p.Patches, func(e Patch) bool { return e.Gateway != x.Gateway && e.Number == n })
 	switch {
-	case !x.IsFreeStrap():
+	case !x.IsFreePatch():
 		return x.Gateway + " may still record it for " + x.Patient
 	case twin >= 0:
 		return p.Patches[twin].Gateway + " has a strap with the same number"
 	case len(borrowers) > 0:
 		return "the policy lends it to " + strings.Join(borrowers, " and ") + ", but it records nobody"
-	case !strap.IsLoan(r.cluster, n.Label()):
+	case !numbered.IsLoan(r.cluster, n.Label()):
 		return n.Label() + " is the id of a patient or of a granted cohort"
 	case !x.IsLive(now):
 		return "there is no current report of " + x.Gateway
@@ -68,44 +68,44 @@ func (r Roster) whyNotFree(x Patch, p *Patches, now time.Time) string {
 	return ""
 }
 
-// isStock reports whether a reported patch is a stock strap, also at a gateway that cannot lend it.
+// isStock reports whether a reported patch is a numbered patch, also at a gateway that cannot lend it.
 func (c Census) isStock(x Patch) bool {
-	isSame := func(s StockStrap) bool { return s.Gateway == x.Gateway && s.Patch.Patient == x.Patient }
-	return x.Strap != strap.None || slices.ContainsFunc(c.Unavailable, isSame)
+	isSame := func(s StockPatch) bool { return s.Gateway == x.Gateway && s.Patch.Patient == x.Patient }
+	return x.Number != numbered.None || slices.ContainsFunc(c.Unavailable, isSame)
 }
 
-// isFree reports whether a reported patch is one of the free straps.
+// isFree reports whether a reported patch is one of the free patches.
 func (c Census) isFree(x Patch) bool {
-	return slices.ContainsFunc(c.Free, func(s StockStrap) bool { return s.Gateway == x.Gateway && s.Strap == x.Strap })
+	return slices.ContainsFunc(c.Free, func(s StockPatch) bool { return s.Gateway == x.Gateway && s.Number == x.Number })
 }
 
-// strapNotes returns a line for each gateway with worn or free straps, and then the exceptions.
-func (c Census) strapNotes() (lines []string) {
-	straps := map[string][]string{}
+// patchNotes returns a line for each gateway with worn or free patches, and then the exceptions.
+func (c Census) patchNotes() (lines []string) {
+	patches := map[string][]string{}
 	for _, x := range c.Judged {
-		if x.Wears() != strap.None {
-			straps[x.Gateway] = append(straps[x.Gateway], fmt.Sprintf("%s has %s", x.ID, x.Strap))
+		if x.Wears() != numbered.None {
+			patches[x.Gateway] = append(patches[x.Gateway], fmt.Sprintf("%s has %s", x.ID, x.Number))
 		}
 	}
 	for _, s := range c.Free {
-		straps[s.Gateway] = append(straps[s.Gateway], s.Strap.String()+" is free")
+		patches[s.Gateway] = append(patches[s.Gateway], s.Number.String()+" is free")
 	}
-	for gateway, list := range straps {
+	for gateway, list := range patches {
 		lines = append(lines, "At "+gateway+", "+strings.Join(list, ", ")+".")
 	}
 	slices.Sort(lines)
 	return append(lines, c.stockNotes()...)
 }
 
-// stockNotes explains the straps that are neither free nor worn.
+// stockNotes explains the patches that are neither free nor worn.
 func (c Census) stockNotes() (lines []string) {
 	for _, s := range c.Unavailable {
-		lines = append(lines, fmt.Sprintf("%s: %s is not free: %s", s.Gateway, s.Strap, s.Cause))
+		lines = append(lines, fmt.Sprintf("%s: %s is not free: %s", s.Gateway, s.Number, s.Cause))
 	}
 	for _, x := range c.Judged {
 		if x.IsOverridden() {
 			lines = append(lines, fmt.Sprintf("%s: patient %s has the patch %s, which overrides %s; to use the strap, on that gateway: sudo statnet patch remove %[2]s",
-				x.Gateway, x.ID, cli.Printable(x.Patch.Patch), x.Strap))
+				x.Gateway, x.ID, cli.Printable(x.Patch.Patch), x.Number))
 		}
 	}
 	return lines

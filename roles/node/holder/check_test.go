@@ -12,7 +12,7 @@ import (
 
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
-	"statnet/roles/node/provision"
+	"statnet/roles/operator/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"

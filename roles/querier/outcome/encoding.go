@@ -15,28 +15,28 @@ import (
 	"statnet/stat"
 )
 
-// Encode writes the outcome as answer.json. Each course is a string, the base64 of [report.Course.Bytes].
+// Encode writes the outcome as answer.json. Each trend is a string, the base64 of [report.Trend.Bytes].
 // Releases up to 0.5 stored an object in its place.
 func (s Stored) Encode(w io.Writer) error {
-	if s.Courses == nil {
+	if s.Trends == nil {
 		return json.NewEncoder(w).Encode(s)
 	}
 	var packed [][]byte
-	for _, c := range s.Courses {
+	for _, c := range s.Trends {
 		packed = append(packed, c.Bytes())
 	}
-	s.Courses = report.Courses{}
+	s.Trends = report.Trends{}
 	return cli.PrintList(w, cli.JSON, s, "courses", slices.Values(packed))
 }
 
-// outcomeDecoder reads answer.json one member and one course at a time, because releases up to 0.5
+// outcomeDecoder reads answer.json one member and one trend at a time, because releases up to 0.5
 // stored hundreds of megabytes in it.
 type outcomeDecoder struct {
 	Stored
 	in          *jsontext.Decoder
 	query       querier.StoredQuery
 	brief       bool // see [LoadBrief]
-	addedEvents bool // 0.3 or earlier has stored a course without events
+	addedEvents bool // 0.3 or earlier has stored a trend without events
 }
 
 func decodeOutcome(r io.Reader, k querier.StoredQuery, brief bool) (Stored, error) {
@@ -73,7 +73,7 @@ func (d *outcomeDecoder) decodeMember() error {
 	}
 	key := name.String()
 	if key == "courses" {
-		return d.decodeEach('[', d.decodeCourse)
+		return d.decodeEach('[', d.decodeTrend)
 	}
 	text, err := d.in.ReadValue()
 	field, known := map[string]any{"from": &d.From, "to": &d.To, "page": &d.Page, "csv": &d.Sheet, "fhir": &d.FHIR, "why": &d.Why, "fhir_header": &d.Bundle}[key]
@@ -83,16 +83,16 @@ func (d *outcomeDecoder) decodeMember() error {
 	return json.Unmarshal(text, field)
 }
 
-func (d *outcomeDecoder) decodeCourse() error {
+func (d *outcomeDecoder) decodeTrend() error {
 	text, err := d.in.ReadValue()
 	if err != nil {
 		return err
 	}
-	c, err := d.parseCourse(text)
+	c, err := d.parseTrend(text)
 	if err != nil {
-		return fmt.Errorf("trend %d: %w", len(d.Courses)+1, err)
+		return fmt.Errorf("trend %d: %w", len(d.Trends)+1, err)
 	}
-	d.Courses = append(d.Courses, c)
+	d.Trends = append(d.Trends, c)
 	return nil
 }
 
@@ -101,27 +101,27 @@ func (d *outcomeDecoder) window() (from, to time.Time) {
 	return time.Unix(int64(d.query.Record.From), 0).UTC(), time.Unix(int64(d.query.Record.To), 0).UTC()
 }
 
-func (d *outcomeDecoder) parseCourse(text jsontext.Value) (report.Course, error) {
+func (d *outcomeDecoder) parseTrend(text jsontext.Value) (report.Trend, error) {
 	from, to := d.window()
 	if text[0] != '{' {
 		var packed []byte
 		if err := json.Unmarshal(text, &packed); err != nil {
-			return report.Course{}, err
+			return report.Trend{}, err
 		}
-		return report.ParseCourse(packed, to.Sub(from))
+		return report.ParseTrend(packed, to.Sub(from))
 	}
-	var c stat.PatientCourse
+	var c stat.PatientTrend
 	if err := json.Unmarshal(text, &c); err != nil {
-		return report.Course{}, err
+		return report.Trend{}, err
 	}
 	if c.Events == nil && !report.IsMissing(c) {
 		c.FindEvents(nil, from, to)
 		d.addedEvents = true
 	}
 	if d.brief {
-		return report.SummariseCourse(c, to.Sub(from)), nil
+		return report.SummariseTrend(c, to.Sub(from)), nil
 	}
-	return report.PackCourse(c, to.Sub(from))
+	return report.PackTrend(c, to.Sub(from))
 }
 
 func (d *outcomeDecoder) checkComplete() error {
@@ -130,7 +130,7 @@ func (d *outcomeDecoder) checkComplete() error {
 		return errors.New("data follows the result")
 	case d.Page == nil && d.Why == nil:
 		return errors.New("it has no result")
-	case d.Page != nil && !d.Page.Stopped() && d.query.Record.Statistic == string(stat.Course) && len(d.Courses) == 0:
+	case d.Page != nil && !d.Page.Stopped() && d.query.Record.Statistic == string(stat.Trend) && len(d.Trends) == 0:
 		return errors.New("it has no trends")
 	}
 	return nil
@@ -154,9 +154,9 @@ func (d *outcomeDecoder) correctOlder() (err error) {
 	}
 	// Without events, the finding in page, spreadsheet and bundle missed dangerous rhythms.
 	from, to := d.window()
-	d.Page.Finding, d.Sheet = report.FindingOfAll(d.Courses, to.Sub(from)), nil
+	d.Page.Finding, d.Sheet = report.FindingOfAll(d.Trends, to.Sub(from)), nil
 	if d.FHIR != nil {
-		d.FHIR, err = report.AddEventsToBundle(d.FHIR, d.query.ID[:], d.Courses)
+		d.FHIR, err = report.AddEventsToBundle(d.FHIR, d.query.ID[:], d.Trends)
 	}
 	return err
 }

@@ -31,7 +31,7 @@ func TestAStoredTrendExportsWhatTheQueryDid(t *testing.T) {
 		return regexp.MustCompile(`"(issued|timestamp)": .*`).ReplaceAllString(string(testkit.Written(t, write)), "")
 	}
 	in := q.ReportInput(a)
-	must.Equal(t, reflect.DeepEqual(s.Courses, report.CoursesOf(a.Result)), true)
+	must.Equal(t, reflect.DeepEqual(s.Trends, report.TrendsOf(a.Result)), true)
 	must.Equal(t, undated(s.WriteCSV), undated(in.WriteCSV))
 	must.Equal(t, undated(s.WriteFHIR), undated(func(w io.Writer) error { return in.WriteFHIR(w, "") }))
 }
@@ -44,7 +44,7 @@ func TestADamagedOutcomeNamesItsCauseAndIsFetchedAgain(t *testing.T) {
 	whole := string(testkit.Read(t, path))
 	s, err := Load(q, k)
 	must.OK(t, err)
-	packed := s.Courses[1].Bytes()
+	packed := s.Trends[1].Bytes()
 	packed[len(packed)-5]++
 	for text, want := range map[string]string{
 		"":                                    "it is truncated",
@@ -69,11 +69,11 @@ func TestADamagedOutcomeNamesItsCauseAndIsFetchedAgain(t *testing.T) {
 
 // FuzzDecodeOutcome requires that whatever loads can be stored and loaded again, and exported.
 func FuzzDecodeOutcome(f *testing.F) {
-	k := querier.StoredQuery{Record: &record.Query{Statistic: string(stat.Course), From: 300, To: 3900}}
-	c := stat.CourseOf("p-1", "gw-1", []stat.Epoch{{Number: 2, N: 300, S1: 300_000, OBS: 300, Pauses: 1}})
-	packed, err := report.PackCourse(c, time.Hour)
+	k := querier.StoredQuery{Record: &record.Query{Statistic: string(stat.Trend), From: 300, To: 3900}}
+	c := stat.TrendOf("p-1", "gw-1", []stat.Epoch{{Number: 2, N: 300, S1: 300_000, OBS: 300, Pauses: 1}})
+	packed, err := report.PackTrend(c, time.Hour)
 	must.OK(f, err)
-	s := Stored{Page: &report.Page{}, Courses: report.Courses{packed}}
+	s := Stored{Page: &report.Page{}, Trends: report.Trends{packed}}
 	older, err := json.Marshal(s)
 	must.OK(f, err)
 	f.Add(older)
@@ -85,9 +85,9 @@ func FuzzDecodeOutcome(f *testing.F) {
 		}
 		brief, err := decodeOutcome(bytes.NewReader(data), k, true)
 		must.OK(t, err)
-		must.Equal(t, report.FindingOfAll(brief.Courses, time.Hour), report.FindingOfAll(s.Courses, time.Hour))
+		must.Equal(t, report.FindingOfAll(brief.Trends, time.Hour), report.FindingOfAll(s.Trends, time.Hour))
 		again, err := decodeOutcome(bytes.NewReader(testkit.Written(t, s.Encode)), k, false)
 		must.OK(t, err)
-		must.Equal(t, testkit.Written(t, again.Courses.WriteCSV), testkit.Written(t, s.Courses.WriteCSV))
+		must.Equal(t, testkit.Written(t, again.Trends.WriteCSV), testkit.Written(t, s.Trends.WriteCSV))
 	})
 }

@@ -29,8 +29,8 @@ type Stored struct {
 	Why   *explain.Text   `json:"why,omitempty"` // set if there will never be a result
 
 	// The CSV and FHIR of a trend are written from these on demand. Releases up to 0.4 also stored them.
-	Bundle  *report.BundleHeader `json:"fhir_header,omitempty"`
-	Courses report.Courses       `json:"courses,omitzero"` // see [Stored.Encode]
+	Bundle *report.BundleHeader `json:"fhir_header,omitempty"`
+	Trends report.Trends        `json:"courses,omitzero"` // see [Stored.Encode]
 }
 
 // HasExports reports whether the outcome is a result that can be written as CSV and FHIR.
@@ -42,7 +42,7 @@ func (s Stored) HasCSV() bool { return s.Sheet != nil || s.HasExports() }
 // WriteCSV writes the result as a spreadsheet.
 func (s Stored) WriteCSV(w io.Writer) error {
 	if s.Sheet == nil {
-		return s.Courses.WriteCSV(w)
+		return s.Trends.WriteCSV(w)
 	}
 	_, err := w.Write(s.Sheet)
 	return err
@@ -51,9 +51,9 @@ func (s Stored) WriteCSV(w io.Writer) error {
 // WriteFHIR writes the result as a FHIR bundle.
 func (s Stored) WriteFHIR(w io.Writer) error {
 	if s.Bundle != nil {
-		return s.Courses.WriteFHIR(w, *s.Bundle, "")
+		return s.Trends.WriteFHIR(w, *s.Bundle, "")
 	}
-	if s.Courses != nil {
+	if s.Trends != nil {
 		s.FHIR = report.MarkAutomatic(s.FHIR)
 	}
 	_, err := w.Write(s.FHIR)
@@ -65,7 +65,7 @@ func (s Stored) WriteFHIR(w io.Writer) error {
 // if the file does not hold a whole outcome.
 func Load(q *querier.Querier, k querier.StoredQuery) (Stored, error) { return load(q, k, false) }
 
-// LoadBrief is like Load, for a list of results: the outcome must not be exported, nor its courses
+// LoadBrief is like Load, for a list of results: the outcome must not be exported, nor its trends
 // unpacked. That spares the compression of the trends that releases up to 0.5 have stored.
 func LoadBrief(q *querier.Querier, k querier.StoredQuery) (Stored, error) { return load(q, k, true) }
 

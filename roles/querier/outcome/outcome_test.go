@@ -43,7 +43,7 @@ func lastHour(q *querier.Querier) querier.Request {
 }
 
 func trendOf(q *querier.Querier, window time.Duration, patients ...string) querier.Request {
-	return querier.Request{Spec: stat.Spec{Statistic: stat.Course, Signal: stat.RR}, Patients: patients, From: q.Now().Add(-window), To: q.Now(), Timeout: 20 * time.Second}
+	return querier.Request{Spec: stat.Spec{Statistic: stat.Trend, Signal: stat.RR}, Patients: patients, From: q.Now().Add(-window), To: q.Now(), Timeout: 20 * time.Second}
 }
 
 // theQuery returns the only stored query.
@@ -123,7 +123,7 @@ func TestAWeekIsStoredCompactly(t *testing.T) {
 	const patients, limit = 3, 100_000
 	m, q := newTrends(t)
 	for p := range m.States {
-		m.States[p] = queriertest.Beating(m.L.LastEpoch()-stat.MaxCourse, stat.MaxCourse, false)
+		m.States[p] = queriertest.Beating(m.L.LastEpoch()-stat.MaxTrend, stat.MaxTrend, false)
 	}
 	a, err := Run(t.Context(), q, trendOf(q, 7*24*time.Hour, "p-0001", "p-0003", "p-0005"))
 	must.OK(t, err)

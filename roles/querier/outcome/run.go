@@ -73,8 +73,8 @@ func render(q *querier.Querier, result *querier.Result) (s Stored, err error) {
 	if result.Parts == 0 { // otherwise each part has its own
 		in.Output.Verification.Receipt = q.ReceiptOf(result.Query.ID)
 	}
-	s.Page, s.Courses = new(in.Page()), report.CoursesOf(result.Result)
-	if s.Courses != nil {
+	s.Page, s.Trends = new(in.Page()), report.TrendsOf(result.Result)
+	if s.Trends != nil {
 		s.Bundle = new(in.BundleHeader())
 		return s, nil
 	}

@@ -11,6 +11,6 @@ import (
 func TestStoredKeysStay(t *testing.T) {
 	testkit.StoredKeys(t, "testdata/stored-keys.txt", "json", map[string]reflect.Type{
 		"answer.json":           reflect.TypeFor[Stored](),
-		"answer.json.courses[]": reflect.TypeFor[stat.PatientCourse](), // also the keys of a packed course
+		"answer.json.courses[]": reflect.TypeFor[stat.PatientTrend](), // also the keys of a packed trend
 	})
 }

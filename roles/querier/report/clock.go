@@ -43,14 +43,14 @@ func isBeforeLastDay(t, end time.Time) bool {
 	return t.Before(time.Date(year, month, day, 0, 0, 0, 0, time.Local))
 }
 
-// clockOf is [ClockUntil] for a course.
-func clockOf(c stat.PatientCourse, window time.Duration) func(time.Time) string {
+// clockOf is [ClockUntil] for a trend.
+func clockOf(c stat.PatientTrend, window time.Duration) func(time.Time) string {
 	return ClockUntil(windowEndOf(c), window)
 }
 
-// windowEndOf returns the end of a course's window, which its epochs, lost signal and absences
+// windowEndOf returns the end of a trend's window, which its epochs, lost signal and absences
 // together reach.
-func windowEndOf(c stat.PatientCourse) (end time.Time) {
+func windowEndOf(c stat.PatientTrend) (end time.Time) {
 	reach := func(t time.Time) {
 		if t.After(end) {
 			end = t

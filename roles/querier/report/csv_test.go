@@ -27,14 +27,14 @@ func TestCSVKeepsItsRowNames(t *testing.T) {
 
 func TestATrendsFirstLineHasThePatientsFigures(t *testing.T) {
 	// The intervals are 700 and 800 ms in one epoch, and 840 and 860 ms in the next.
-	c := stat.CourseOf("p-1", "gw-1", []stat.Epoch{
+	c := stat.TrendOf("p-1", "gw-1", []stat.Epoch{
 		{Number: 1, OBS: 300, N: 2, S1: 1500, S2: 1_130_000, M: 1, D2: 10_000, NN50: 1},
 		{Number: 2, OBS: 300, N: 2, S1: 1700, S2: 1_445_200, M: 2, D2: 2000, REJ: 1},
 	})
 	c.Cohorts = []string{"all", "treated"}
 	in := emptyInput()
-	in.setCourses(t, []stat.PatientCourse{c,
-		stat.CourseOf("p-2", "gw-1", []stat.Epoch{{Number: 1, OBS: 300, REJ: 9}}),
+	in.setTrends(t, []stat.PatientTrend{c,
+		stat.TrendOf("p-2", "gw-1", []stat.Epoch{{Number: 1, OBS: 300, REJ: 9}}),
 		{Patient: "p-3", Missing: "no_data", Cohorts: []string{"all"}}})
 	lines, err := csv.NewReader(strings.NewReader(document(t, in.WriteCSV))).ReadAll()
 	must.OK(t, err)

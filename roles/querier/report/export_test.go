@@ -1,4 +1,4 @@
 package report
 
-// BeatsOf is for tests that import test/courses, which imports this package.
+// BeatsOf is for tests that import test/trends, which imports this package.
 var BeatsOf = beatsOf

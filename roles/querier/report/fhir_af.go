@@ -6,8 +6,8 @@ import (
 	"statnet/stat"
 )
 
-// afObservations returns the AF burden with its figures, and the timeline, of a course that was searched for AF.
-func afObservations(c stat.PatientCourse, window period) []resource {
+// afObservations returns the AF burden with its figures, and the timeline, of a trend that was searched for AF.
+func afObservations(c stat.PatientTrend, window period) []resource {
 	burden := resource{Code: measure("af_burden", "Suspected AF burden"), Note: []annotation{{Capitalise(describeBurden(c)) + "."}}}
 	share, ok := c.AFBurden().Float()
 	if !ok {

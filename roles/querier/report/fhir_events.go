@@ -13,7 +13,7 @@ const eventSystem = "urn:statnet:event"
 
 // addFinding puts a patient's finding into the conclusion of a report, and adds an Observation for
 // each reported event and those for ectopic beats and AF.
-func (b *bundler) addFinding(c stat.PatientCourse, report *resource) {
+func (b *bundler) addFinding(c stat.PatientTrend, report *resource) {
 	window := report.Effective.End.Sub(report.Effective.Start)
 	c = c.UntilFileEnd()
 	f := FindingOf(c, window)

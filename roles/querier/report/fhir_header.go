@@ -29,7 +29,7 @@ func (in Input) BundleHeader() BundleHeader {
 	o := in.Output
 	h := BundleHeader{QueryID: o.QueryID, Cluster: in.Cluster, Title: in.title(), From: o.Window.From, To: o.Window.To,
 		Issued: time.Now().UTC().Truncate(time.Second), Synthetic: o.Gateways.Synthetic > 0, Handling: o.Handling}
-	for _, c := range CoursesOf(o.Result) {
+	for _, c := range TrendsOf(o.Result) {
 		if o.Partial.concerns(c.Summary.Patient) {
 			h.Partial = append(h.Partial, c.Summary.Patient)
 		}

@@ -54,7 +54,7 @@ func TestOnePatientHasAVitalSign(t *testing.T) {
 	in.Output.Named = []string{"p-0001"}
 	patient := bundleOf(t, in, "")
 	keep(t, "patient", patient)
-	course := fourPatients(t)
+	trend := fourPatients(t)
 	slow := eventObservation(stat.Event{HeartRate: 36}, "")
 	new(bundler).completeObservation(&slow, resource{})
 	event, err := json.MarshalIndent(fhirBundle{Entries: []entry{{Resource: slow}}}, "", "  ")
@@ -65,7 +65,7 @@ func TestOnePatientHasAVitalSign(t *testing.T) {
 		want   int
 	}{
 		"patient": {patient, 1}, "cohort": {cohort, 0}, "event": {string(event) + "\n", 0},
-		"course": {bundleOf(t, course, ""), 3},
+		"course": {bundleOf(t, trend, ""), 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := checkHeartRates(t, tt.bundle); got != tt.want {

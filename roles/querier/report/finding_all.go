@@ -12,16 +12,16 @@ import (
 	"statnet/stat"
 )
 
-// FindingOfAll summarises the findings of a course's patients, the most urgent first. For one
+// FindingOfAll summarises the findings of a trend's patients, the most urgent first. For one
 // patient it returns that patient's finding.
-func FindingOfAll(all Courses, window time.Duration) *Finding {
+func FindingOfAll(all Trends, window time.Duration) *Finding {
 	if len(all) == 1 {
 		f := all[0].Finding.Finding
 		return &f
 	}
 	var found, check, look, record []string
 	var unclear patientsByReason
-	var quiet Courses
+	var quiet Trends
 	for _, c := range all.byUrgency() {
 		p, f := c.Summary, c.Finding
 		switch {
@@ -72,20 +72,20 @@ func advise(format string, patients []string) string {
 }
 
 // nothingFoundIn says in how many patients nothing was found, and how much of their time was not read.
-func nothingFoundIn(quiet Courses, window time.Duration) []string {
+func nothingFoundIn(quiet Trends, window time.Duration) []string {
 	if len(quiet) == 0 {
 		return nil
 	}
 	found := fmt.Sprintf("nothing found in %s in %s", cli.Count(len(quiet), "patient"), ShortLength(window))
 	var ectopy string
-	if slices.ContainsFunc(quiet, func(c Course) bool { return c.Finding.ectopy != "" }) {
+	if slices.ContainsFunc(quiet, func(c Trend) bool { return c.Finding.ectopy != "" }) {
 		ectopy = "ectopic beats"
 	}
-	found += except(ectopy, slices.ContainsFunc(quiet, func(c Course) bool { return c.Finding.ShortSVT != "" }))
-	if slices.ContainsFunc(quiet, func(c Course) bool { return c.Finding.mayHidePause }) {
+	found += except(ectopy, slices.ContainsFunc(quiet, func(c Trend) bool { return c.Finding.ShortSVT != "" }))
+	if slices.ContainsFunc(quiet, func(c Trend) bool { return c.Finding.mayHidePause }) {
 		found += ", but " + pauseMayBeHidden
 	}
-	worst := slices.MaxFunc(quiet.Summaries(), func(a, b stat.PatientCourse) int { return cmp.Compare(a.UnreadSeconds, b.UnreadSeconds) })
+	worst := slices.MaxFunc(quiet.Summaries(), func(a, b stat.PatientTrend) int { return cmp.Compare(a.UnreadSeconds, b.UnreadSeconds) })
 	switch {
 	case worst.UnreadSeconds == 0 && len(worst.Cut) > 0:
 		return []string{found}
@@ -96,7 +96,7 @@ func nothingFoundIn(quiet Courses, window time.Duration) []string {
 }
 
 // describeNotAssessedInAll says what was not looked for, and in which patients that was more.
-func describeNotAssessedInAll(all Courses) string {
+func describeNotAssessedInAll(all Trends) string {
 	text := "not looked for: " + neverAssessed
 	for _, o := range omissions {
 		var patients []string

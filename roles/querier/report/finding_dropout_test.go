@@ -45,11 +45,11 @@ func TestTimeNotReadWithoutECGMayHideAPause(t *testing.T) {
 					e.OBS -= uint64(e.ECG.Totals[event.SignalLost].Seconds)
 				}
 			}
-			c, other := d.Course("p-1"), days.New(from, true).Course("p-2")
+			c, other := d.Trend("p-1"), days.New(from, true).Trend("p-2")
 			if tt.isFile {
 				c.AfterFile = afterFile(from, fileLength)
 			}
-			for _, title := range []string{FindingOf(c, day).Title, FindingOfAll(pack(t, []stat.PatientCourse{c, other}, day), day).Title} {
+			for _, title := range []string{FindingOf(c, day).Title, FindingOfAll(pack(t, []stat.PatientTrend{c, other}, day), day).Title} {
 				must.HasPrefix(t, title, "Nothing found")
 				must.Equal(t, strings.HasSuffix(title, ", but the time not read may hide a pause."), tt.want)
 			}

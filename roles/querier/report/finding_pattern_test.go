@@ -14,10 +14,10 @@ import (
 
 var patternDay = time.Date(2026, 12, 22, 0, 0, 0, 0, time.UTC)
 
-func findingOfDay(change func(*days.Day)) CourseFinding {
+func findingOfDay(change func(*days.Day)) TrendFinding {
 	d := days.New(patternDay, true)
 	change(d)
-	return FindingOf(d.Course("p-0001"), 24*time.Hour)
+	return FindingOf(d.Trend("p-0001"), 24*time.Hour)
 }
 
 // An epoch at 70/min has 350 beats.
@@ -64,7 +64,7 @@ func TestAPatternShowsItsOwnStripAndIsNoStoredEvent(t *testing.T) {
 	d.SetRate(74, 75, 41)
 	d.SetVentricular(0, 288, 40)
 	d.SetVentricular(200, 201, 90)
-	c := d.Course("p-0001")
+	c := d.Trend("p-0001")
 	for _, epoch := range []time.Duration{10, 72, 74, 200} {
 		c.ECG = append(c.ECG, stat.ECG{From: patternDay.Add(epoch*5*time.Minute - 5*time.Second), RateHz: 100, Microvolts: make([]int32, 3000)})
 	}
@@ -86,7 +86,7 @@ func TestAnEndedSignalStandsAboveEpisodesThatAreOver(t *testing.T) {
 			d.AddEvent(event.AtrialFibrillation, from, length, 110)
 		}
 	}
-	ordered := []CourseFinding{
+	ordered := []TrendFinding{
 		findingOfDay(func(d *days.Day) { d.AddEvent(event.Pause, h, 4*time.Second, 0) }),
 		findingOfDay(func(d *days.Day) { d.SetRate(72, 74, 43) }),
 		findingOfDay(func(d *days.Day) { d.AddEvent(event.Tachycardia, 23*h, 2*h, 130) }),
@@ -110,7 +110,7 @@ func TestAnEndedSignalStandsAboveEpisodesThatAreOver(t *testing.T) {
 func TestOneTimeWithoutSignalHasOneStrip(t *testing.T) {
 	d := days.New(patternDay, true)
 	d.AddEvent(event.SignalLost, 6*time.Hour+time.Minute, 19*time.Hour, 0)
-	c := d.Course("p-0001")
+	c := d.Trend("p-0001")
 	for _, at := range []time.Duration{time.Hour, 6*time.Hour + 40*time.Second, 8 * time.Hour, 10 * time.Hour, 12 * time.Hour} {
 		c.ECG = append(c.ECG, stat.ECG{From: patternDay.Add(at), RateHz: 100, Microvolts: make([]int32, 3000)})
 	}
@@ -123,7 +123,7 @@ func TestAllPausesHaveOneCount(t *testing.T) {
 	d := days.New(patternDay, false)
 	d.Epoch[10].Pauses, d.Epoch[20].Pauses = 2, 5
 	at := patternDay.Add(51 * time.Minute)
-	page := HolterOf(d.Course("p-0001", stat.Pause{From: at, Ms: 4000}, stat.Pause{From: at.Add(time.Minute), Ms: 6000, Disturbed: true}), patternDay, patternDay.Add(24*time.Hour)).Page("x")
+	page := HolterOf(d.Trend("p-0001", stat.Pause{From: at, Ms: 4000}, stat.Pause{From: at.Add(time.Minute), Ms: 6000, Disturbed: true}), patternDay, patternDay.Add(24*time.Hour)).Page("x")
 	figure := page.Figures[slices.IndexFunc(page.Figures, func(f Figure) bool { return f.Name == "Pauses over 3 s" })]
 	must.Equal(t, len(page.Groups), 1)
 	must.Equal(t, []string{figure.Value, page.Groups[0].Summary}, []string{"7", "7 pauses"})
@@ -134,7 +134,7 @@ func TestPausesWithoutASlotAreInThatCount(t *testing.T) {
 	d := days.New(patternDay, true)
 	d.AddEvent(event.Pause, time.Hour, 4*time.Second, 0)
 	d.Epoch[12].ECG.Totals[event.Pause] = event.Total{Count: 7, Seconds: 25}
-	page := HolterOf(d.Course("p-0001"), patternDay, patternDay.Add(24*time.Hour)).Page("x")
+	page := HolterOf(d.Trend("p-0001"), patternDay, patternDay.Add(24*time.Hour)).Page("x")
 	must.Equal(t, page.Groups[0].Summary, "7 pauses, 6 of them counted but not listed")
 	must.Equal(t, page.Finding.Title, "Pause, 4 s at 01:00 (and 6 more). Look at the ECG.")
 	must.Lacks(t, page.Finding.Text, "Pause")
@@ -142,7 +142,7 @@ func TestPausesWithoutASlotAreInThatCount(t *testing.T) {
 
 func TestABurdenEndsWithTheRecordingAndAvoidsAStripOfVT(t *testing.T) {
 	at := func(minute time.Duration) time.Time { return patternDay.Add(minute * time.Minute) }
-	c := stat.PatientCourse{RecordedSeconds: 540,
+	c := stat.PatientTrend{RecordedSeconds: 540,
 		FiveMinutes: []stat.FiveMinutes{{From: at(0), ECGAnalysed: true, Beats: 800, VentricularBeats: 700},
 			{From: at(5), ECGAnalysed: true, Beats: 300, VentricularBeats: 30}, {From: at(10)}},
 		Events: []stat.Event{{Kind: event.VentricularTachycardia, From: at(0), To: at(4)}, {Kind: event.SignalLost, From: at(9), To: at(15)}},

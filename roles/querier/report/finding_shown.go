@@ -54,7 +54,7 @@ func pageFinding(o Output) *Finding {
 		return &Finding{Title: s.advice, Text: notADiagnosis, Look: true}
 	}
 	o, r := withScreening(o)
-	if o.Finding == nil || CoursesOf(o.Result) != nil {
+	if o.Finding == nil || TrendsOf(o.Result) != nil {
 		return (*Finding)(o.Finding)
 	}
 	doubt, blind := r.limitation(), r.listBlindSpots()

@@ -132,7 +132,7 @@ func TestSlowTrendNamesGapsOfItsOwnTime(t *testing.T) {
 }
 
 func TestTheEndOfAFileIsNoGap(t *testing.T) {
-	c := stat.CourseOf("", "", []stat.Epoch{{REJ: 140, OBS: 200, ECG: &event.Summary{}}})
+	c := stat.TrendOf("", "", []stat.Epoch{{REJ: 140, OBS: 200, ECG: &event.Summary{}}})
 	must.Equal(t, GapsMayExplainSlowRate(c, 200*time.Second), false)
 	must.Equal(t, GapsMayExplainSlowRate(c, 250*time.Second), true)
 }

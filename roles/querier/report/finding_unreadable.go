@@ -15,9 +15,9 @@ const (
 	unreadableEpochs = 3
 )
 
-// withUnreadableEnd returns the course with one event for its last epochs, if no heartbeat can be read in them.
+// withUnreadableEnd returns the trend with one event for its last epochs, if no heartbeat can be read in them.
 // Noise passes for beats now and then, so the gateway's own events of that time do not join into one.
-func withUnreadableEnd(c stat.PatientCourse) stat.PatientCourse {
+func withUnreadableEnd(c stat.PatientTrend) stat.PatientTrend {
 	run := unreadableRun(c)
 	if len(run) < unreadableEpochs || !areConsecutive(run[len(run)-unreadableEpochs:]) {
 		return c
@@ -51,10 +51,10 @@ func withUnreadableEnd(c stat.PatientCourse) stat.PatientCourse {
 	return c
 }
 
-// unreadableRun returns the last epochs of a course that have no reliable rate, and no rhythm that explains that.
-// It does not reach back beyond an absence, of which the course knows nothing, unless that is only the newest epochs
+// unreadableRun returns the last epochs of a trend that have no reliable rate, and no rhythm that explains that.
+// It does not reach back beyond an absence, of which the trend knows nothing, unless that is only the newest epochs
 // on their way to the ledger.
-func unreadableRun(c stat.PatientCourse) []stat.FiveMinutes {
+func unreadableRun(c stat.PatientTrend) []stat.FiveMinutes {
 	var absentUntil time.Time
 	for _, a := range c.Absences {
 		if isLate := a.Ongoing && a.Reason != stat.NotAdmitted && a.To.Sub(a.From) <= missingForDoubt; !isLate {
@@ -71,7 +71,7 @@ func unreadableRun(c stat.PatientCourse) []stat.FiveMinutes {
 
 // hasUncountableRhythm reports whether an epoch has VT, VF or asystole, or is filled by a timed bradycardia. Under
 // 14/min its beats may be too few for the sums.
-func hasUncountableRhythm(c stat.PatientCourse, f stat.FiveMinutes) bool {
+func hasUncountableRhythm(c stat.PatientTrend, f stat.FiveMinutes) bool {
 	kinds := []event.Kind{event.VentricularTachycardia, event.VentricularFibrillation, event.Asystole}
 	return slices.ContainsFunc(c.Events, func(e stat.Event) bool {
 		overlaps := e.From.Before(f.From.Add(epochLength)) && f.From.Before(e.To)

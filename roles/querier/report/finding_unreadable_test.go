@@ -54,7 +54,7 @@ func TestTheSignalEndsWithThreeUnreadableEpochs(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			d := days.New(from, true)
 			tt.change(d)
-			c := d.Course("p-0001")
+			c := d.Trend("p-0001")
 			if tt.absence != nil {
 				c.AddAbsence(*tt.absence)
 			}

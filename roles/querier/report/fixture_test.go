@@ -76,16 +76,16 @@ func bundleOf(t *testing.T, in Input, subject string) string {
 	return document(t, func(w io.Writer) error { return in.WriteFHIR(w, subject) })
 }
 
-func (in *Input) setCourses(t *testing.T, all []stat.PatientCourse) {
+func (in *Input) setTrends(t *testing.T, all []stat.PatientTrend) {
 	t.Helper()
-	in.setResult(CourseResult(pack(t, all, in.Output.Window.Length())))
+	in.setResult(TrendResult(pack(t, all, in.Output.Window.Length())))
 }
 
-// pack packs courses, and checks that each unpacks to what it was.
-func pack(t *testing.T, all []stat.PatientCourse, window time.Duration) (out Courses) {
+// pack packs trends, and checks that each unpacks to what it was.
+func pack(t *testing.T, all []stat.PatientTrend, window time.Duration) (out Trends) {
 	t.Helper()
 	for _, c := range all {
-		packed, err := PackCourse(c, window)
+		packed, err := PackTrend(c, window)
 		must.OK(t, err)
 		must.Equal(t, packed.Unpack(), c)
 		out = append(out, packed)
@@ -93,4 +93,4 @@ func pack(t *testing.T, all []stat.PatientCourse, window time.Duration) (out Cou
 	return out
 }
 
-func unpacked(r stat.Result) []stat.PatientCourse { return slices.Collect(CoursesOf(r).Unpacked()) }
+func unpacked(r stat.Result) []stat.PatientTrend { return slices.Collect(TrendsOf(r).Unpacked()) }

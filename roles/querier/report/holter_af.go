@@ -16,10 +16,10 @@ func (h Holter) burdenFigure() Figure {
 	if h.AFBurden().Absent() {
 		return h.irregularFigure()
 	}
-	f := Figure{Name: "AF burden", Value: burdenPercent(h.PatientCourse), Unit: "%", Look: hasAF(h.PatientCourse),
-		Note: "of " + event.FormatDuration(seconds(h.AF.ReadableSeconds)) + describeUnsearched(h.PatientCourse)}
-	if !hasAF(h.PatientCourse) {
-		f.Note = "of " + describeTimeWithoutAF(h.PatientCourse)
+	f := Figure{Name: "AF burden", Value: burdenPercent(h.PatientTrend), Unit: "%", Look: hasAF(h.PatientTrend),
+		Note: "of " + event.FormatDuration(seconds(h.AF.ReadableSeconds)) + describeUnsearched(h.PatientTrend)}
+	if !hasAF(h.PatientTrend) {
+		f.Note = "of " + describeTimeWithoutAF(h.PatientTrend)
 	}
 	if h.Finding.Irregular {
 		f.Note, f.Look = f.Note+", with possible AF", true
@@ -44,10 +44,10 @@ func (h Holter) irregularFigure() Figure {
 
 // afSection returns the figures and the timeline of AF; nil if no episode was found.
 func (h Holter) afSection() *AFSection {
-	if !hasAF(h.PatientCourse) {
+	if !hasAF(h.PatientTrend) {
 		return nil
 	}
-	longest := Figure{Name: "Longest episode", Value: describeLongestAF(h.PatientCourse)}
+	longest := Figure{Name: "Longest episode", Value: describeLongestAF(h.PatientTrend)}
 	if e := h.LongestAF(); e != nil {
 		longest.Unit = "from " + h.clock(e.From)
 	}
@@ -69,7 +69,7 @@ func (h Holter) afSection() *AFSection {
 
 // AFRow draws a slim timeline of AF, to stand under the row of [Holter.Trend]. It is empty if no episode was found.
 func (h Holter) AFRow() template.HTML {
-	if !hasAF(h.PatientCourse) {
+	if !hasAF(h.PatientTrend) {
 		return ""
 	}
 	return h.afTimeline().Row()
@@ -77,7 +77,7 @@ func (h Holter) AFRow() template.HTML {
 
 // afTimeline returns one row for a window of up to a day, and otherwise one for each calendar day.
 func (h Holter) afTimeline() chart.AFTimeline {
-	t := chart.AFTimeline{Label: "AF timeline. " + DescribeAF(h.PatientCourse)}
+	t := chart.AFTimeline{Label: "AF timeline. " + DescribeAF(h.PatientTrend)}
 	if h.To.Sub(h.From) <= longestDay {
 		t.Rows = []chart.AFRow{h.afBetween(h.From, h.To)}
 		return t

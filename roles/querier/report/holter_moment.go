@@ -17,7 +17,7 @@ type Moment struct {
 }
 
 // ShowMoment makes the report show all of the strip that is nearest to a time, and describes that
-// time. all are the strips of the course, of which [HolterOf] omits some.
+// time. all are the strips of the trend, of which [HolterOf] omits some.
 func (h *Holter) ShowMoment(at time.Time, all []stat.ECG) Moment {
 	m := Moment{At: at, Caption: h.requestNearest(at, all)}
 	isLoss := func(e stat.Event) bool { return e.Kind == event.SignalLost && !at.Before(e.From) && at.Before(e.To) }

@@ -10,7 +10,7 @@ import (
 // shows the ECG behind its headline.
 
 // AfterDischarge returns the finding without the advice to check a patient who has left the ward.
-func (f CourseFinding) AfterDischarge() CourseFinding {
+func (f TrendFinding) AfterDischarge() TrendFinding {
 	if f.Advice == checkPatient {
 		f.Title, f.Advice = strings.Replace(f.Title, " "+joinSentences(f.Advice), "", 1), ""
 	}

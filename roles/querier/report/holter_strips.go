@@ -111,9 +111,9 @@ func touches(e stat.Event, s stat.ECG) bool {
 	return e.Untimed == 0 && e.From.Before(s.End()) && e.To.After(s.From)
 }
 
-// withoutRepeatedLoss returns the strips of a course, without those that only repeat a time without heartbeat or signal
+// withoutRepeatedLoss returns the strips of a trend, without those that only repeat a time without heartbeat or signal
 // which another strip shows.
-func withoutRepeatedLoss(c stat.PatientCourse) (kept []stat.ECG) {
+func withoutRepeatedLoss(c stat.PatientTrend) (kept []stat.ECG) {
 	for i, s := range c.ECG {
 		repeats := func(e stat.Event) bool {
 			empty := e.Kind == event.SignalLost || e.Kind == event.Asystole
@@ -268,7 +268,7 @@ func (h Holter) Thumbnail(e stat.Event, id string) template.HTML {
 }
 
 // trendNear returns the part of the trend around a time, from one quarter of an hour to another.
-func (h Holter) trendNear(at time.Time) chart.Course {
+func (h Holter) trendNear(at time.Time) chart.Trend {
 	c := h.Trend()
 	from := at.Add(-nearWindow / 2).Truncate(15 * time.Minute).Local()
 	if last := h.To.Add(-nearWindow); from.After(last) {

@@ -13,9 +13,9 @@ import (
 	"statnet/roles/querier/report"
 	"statnet/roles/querier/report/chart"
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/ecgtest"
 	"statnet/test/must"
+	"statnet/test/trends"
 )
 
 // recorded returns a shared record's 30 s strips, keyed by their start in seconds.
@@ -76,7 +76,7 @@ func TestHeartbeatsOnAStrip(t *testing.T) {
 
 // TestUnsureHeartbeats checks that no beat is marked in a pause or in a poor signal.
 func TestUnsureHeartbeats(t *testing.T) {
-	e := courses.ECG(time.Unix(1_800_000_000, 0), synth.Sinus, 70, 5873)
+	e := trends.ECG(time.Unix(1_800_000_000, 0), synth.Sinus, 70, 5873)
 	pause := stat.Event{Kind: event.Pause, From: e.From.Add(12 * time.Second), To: e.From.Add(17873 * time.Millisecond)}
 	beats := report.BeatsOf(e, []stat.Event{pause})
 	if i := slices.IndexFunc(beats, func(b chart.Beat) bool { return b.RR > 3000 }); i < 0 || math.Abs(float64(beats[i].RR-5873)) > 30 {
@@ -100,8 +100,8 @@ func TestUnsureHeartbeats(t *testing.T) {
 
 func TestTheOnlyFiveMinutesWithARateAreNoExtreme(t *testing.T) {
 	to := time.Unix(1_800_000_000, 0)
-	c := courses.Case("healthy", "p-0001", to)
-	c.ECG = []stat.ECG{courses.ECG(c.Slowest.From, synth.Sinus, 70, 0)}
+	c := trends.Case("healthy", "p-0001", to)
+	c.ECG = []stat.ECG{trends.ECG(c.Slowest.From, synth.Sinus, 70, 0)}
 	title := func() string { return report.HolterOf(c, to.Add(-24*time.Hour), to).Page("p").Panes[0].Title }
 	must.HasPrefix(t, title(), "Slowest five minutes")
 	c.Fastest = c.Slowest

@@ -11,9 +11,9 @@ import (
 	"statnet/ecg/synth"
 	"statnet/roles/querier/report"
 	"statnet/stat"
-	"statnet/test/courses"
 	"statnet/test/days"
 	"statnet/test/must"
+	"statnet/test/trends"
 )
 
 var (
@@ -22,12 +22,12 @@ var (
 )
 
 func holterOf(name string) report.Holter {
-	return report.HolterOf(courses.Case(name, "p-0001", dayEnd), dayStart, dayEnd)
+	return report.HolterOf(trends.Case(name, "p-0001", dayEnd), dayStart, dayEnd)
 }
 
 // TestEveryStripIsShown checks that strips are ordered by urgency and that each event links to its own.
 func TestEveryStripIsShown(t *testing.T) {
-	for _, name := range slices.Concat(courses.Cases, courses.AtrialCases) {
+	for _, name := range slices.Concat(trends.Cases, trends.AtrialCases) {
 		h := holterOf(name)
 		p := h.Page("p")
 		drawn := slices.DeleteFunc(slices.Clone(p.Panes), func(p report.Pane) bool { return p.ECG == "" })
@@ -64,7 +64,7 @@ func TestHolterFigures(t *testing.T) {
 			}
 		}
 	}
-	bySums := report.HolterOf(courses.Ward(dayEnd)[4], dayStart, dayEnd).Page("p").Figures
+	bySums := report.HolterOf(trends.Ward(dayEnd)[4], dayStart, dayEnd).Page("p").Figures
 	if f := bySums[3]; f.Name != "Ventricular beats" || f.Value == "0" || f.Note != "not looked for" {
 		t.Errorf("without an analysis of the ECG: %+v", f)
 	}
@@ -95,18 +95,18 @@ func TestHundredsOfEvents(t *testing.T) {
 	for i := range 400 {
 		d.AddEvent(event.Pause, time.Duration(i)*3*time.Minute+time.Second, 3100*time.Millisecond+time.Duration(i)*10*time.Millisecond, 0)
 	}
-	p := report.HolterOf(d.Course("p-0001"), dayStart, dayEnd).Page("p")
+	p := report.HolterOf(d.Trend("p-0001"), dayStart, dayEnd).Page("p")
 	g := p.Groups[0]
 	if len(p.Groups) != 1 || len(p.Panes) != 1 || g.Summary != "400 pauses" || len(g.All) != 400 || len(g.Listed) != 3 || g.Listed[0].Text != "7 s" || g.Unprinted != 397 {
 		t.Errorf("%d groups, %d panes; %q with %d events, %d not printed, listed: %v", len(p.Groups), len(p.Panes), g.Summary, len(g.All), g.Unprinted, g.Listed)
 	}
 }
 
-// TestReportOfACourse checks that the report is self-contained, escapes names and has no broken link.
-func TestReportOfACourse(t *testing.T) {
-	all := []stat.PatientCourse{courses.Case("healthy", `"><script>`, dayEnd), {Patient: "p-0002", Gateway: "gw-1", Missing: "no_answer"}, courses.Case("arrest", "p-0003", dayEnd)}
+// TestReportOfATrend checks that the report is self-contained, escapes names and has no broken link.
+func TestReportOfATrend(t *testing.T) {
+	all := []stat.PatientTrend{trends.Case("healthy", `"><script>`, dayEnd), {Patient: "p-0002", Gateway: "gw-1", Missing: "no_answer"}, trends.Case("arrest", "p-0003", dayEnd)}
 	var b strings.Builder
-	r := report.WithPatients(report.Page{Origin: []report.Line{{Name: "To verify", Text: "statnet ledger verify", Code: true}}}, courses.Pack(dayEnd.Sub(dayStart), all...), dayStart, dayEnd)
+	r := report.WithPatients(report.Page{Origin: []report.Line{{Name: "To verify", Text: "statnet ledger verify", Code: true}}}, trends.Pack(dayEnd.Sub(dayStart), all...), dayStart, dayEnd)
 	must.OK(t, r.Write(&b))
 	text := b.String()
 	if r.Patients[0].Summary.Patient != "p-0003" || strings.Count(text, `class="trace"`) != len(all[0].ECG)+len(all[2].ECG) {
@@ -131,10 +131,10 @@ func TestReportOfACourse(t *testing.T) {
 
 // TestPaperHasTheFindingAndTwoRoutineStrips adds a strip of artefact and six routine ones to a day with a finding.
 func TestPaperHasTheFindingAndTwoRoutineStrips(t *testing.T) {
-	c := courses.Case("asystole", "p-0001", dayEnd)
-	c.ECG = append(c.ECG, courses.ECG(dayStart.Add(2*time.Hour+7*time.Minute), synth.Sinus, 70, 0))
+	c := trends.Case("asystole", "p-0001", dayEnd)
+	c.ECG = append(c.ECG, trends.ECG(dayStart.Add(2*time.Hour+7*time.Minute), synth.Sinus, 70, 0))
 	for hour := range 6 {
-		c.ECG = append(c.ECG, courses.ECG(dayStart.Add(time.Duration(hour)*time.Hour+31*time.Minute), synth.Sinus, 70, 0))
+		c.ECG = append(c.ECG, trends.ECG(dayStart.Add(time.Duration(hour)*time.Hour+31*time.Minute), synth.Sinus, 70, 0))
 	}
 	slices.SortFunc(c.ECG, func(a, b stat.ECG) int { return a.From.Compare(b.From) })
 	p := report.HolterOf(c, dayStart, dayEnd).Page("p")
@@ -154,7 +154,7 @@ func TestOneEpisodeOfAFHasOneLength(t *testing.T) {
 		e.ECG.Scope = event.WholeECG
 	}
 	d.AddEvent(event.AtrialFibrillation, 20*time.Hour, 595700*time.Millisecond, 90)
-	must.Equal(t, report.HolterOf(d.Course("p-0001"), dayStart, dayEnd).Page("p").AF.Figures,
+	must.Equal(t, report.HolterOf(d.Trend("p-0001"), dayStart, dayEnd).Page("p").AF.Figures,
 		[]report.Figure{{Name: "One episode", Value: "9 min 55 s", Unit: "from 04:00"}, {Name: "Mean rate in AF", Value: "90", Unit: "/min"}})
 }
 
@@ -179,9 +179,9 @@ func TestPaperHasTheTwoLongestArtefacts(t *testing.T) {
 	for i, seconds := range []time.Duration{4, 20, 4, 9, 5} {
 		at := time.Duration(i+1) * time.Hour
 		d.AddEvent(event.Artefact, at+time.Second, seconds*time.Second, 0)
-		strips = append(strips, courses.ECG(dayStart.Add(at), synth.Sinus, 70, 0))
+		strips = append(strips, trends.ECG(dayStart.Add(at), synth.Sinus, 70, 0))
 	}
-	c := d.Course("p-0001")
+	c := d.Trend("p-0001")
 	c.ECG = strips
 	p := report.HolterOf(c, dayStart, dayEnd).Page("p")
 	must.Equal(t, len(p.Panes), 5)
@@ -206,7 +206,7 @@ func TestACountOfVentricularBeatsBelowThatOfTheVTSaysSo(t *testing.T) {
 				d.AddEvent(event.VentricularTachycardia, time.Duration(i)*time.Hour+time.Minute, tt.length, 180)
 			}
 			d.SetVentricular(0, 1, tt.beats)
-			all := report.HolterOf(d.Course("p-0001"), dayStart, dayEnd).Page("p").Figures
+			all := report.HolterOf(d.Trend("p-0001"), dayStart, dayEnd).Page("p").Figures
 			f := all[slices.IndexFunc(all, func(f report.Figure) bool { return f.Name == "Ventricular beats" })]
 			must.ContainsIf(t, f.Note, "omits some VT beats", tt.isTooLow)
 		})

@@ -23,16 +23,16 @@ type hour struct {
 
 	signalMean, signalDeviation stat.Quantity // of a series only
 
-	inAF, readable uint64 // seconds, in the epochs of a course that were searched for AF
+	inAF, readable uint64 // seconds, in the epochs of a trend that were searched for AF
 }
 
-// hoursOf returns the hours of a series, a profile or one patient's course, and nil for other
+// hoursOf returns the hours of a series, a profile or one patient's trend, and nil for other
 // results.
 func hoursOf(o Output) (out []hour) {
 	switch v := o.Value.Object.(type) {
-	case Courses:
+	case Trends:
 		if len(v) == 1 {
-			out = hoursOfCourse(v[0].Unpack(), o.Window.From, o.Window.To)
+			out = hoursOfTrend(v[0].Unpack(), o.Window.From, o.Window.To)
 		}
 	case []stat.SeriesPoint:
 		for _, p := range v {

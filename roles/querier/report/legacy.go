@@ -46,9 +46,9 @@ func RecodeHeartRates(stored []byte) ([]byte, error) {
 	return append(text, '\n'), err
 }
 
-// AddEventsToBundle returns the bundle that 0.3 or earlier stored for a course, with each patient's
+// AddEventsToBundle returns the bundle that 0.3 or earlier stored for a trend, with each patient's
 // events and the finding that follows from them.
-func AddEventsToBundle(stored []byte, id []byte, all Courses) ([]byte, error) {
+func AddEventsToBundle(stored []byte, id []byte, all Trends) ([]byte, error) {
 	b := bundler{id: id}
 	if err := json.Unmarshal(stored, &b.fhirBundle); err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func AddEventsToBundle(stored []byte, id []byte, all Courses) ([]byte, error) {
 	return b.encode()
 }
 
-// MarkAutomatic returns the bundle that an earlier release stored for a course, with the statement that
+// MarkAutomatic returns the bundle that an earlier release stored for a trend, with the statement that
 // its reports are automatic.
 func MarkAutomatic(stored []byte) []byte {
 	if bytes.Contains(stored, []byte(automatic)) {

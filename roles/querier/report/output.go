@@ -123,7 +123,7 @@ type OutputCheckpoint struct {
 
 // AddFinding derives o.Finding from the result, the window and the coverage, which must be set. For a trend it also sets o.Cut.
 func (o *Output) AddFinding() {
-	if all := CoursesOf(o.Result); all != nil {
+	if all := TrendsOf(o.Result); all != nil {
 		o.Finding = (*OutputFinding)(FindingOfAll(all, o.Window.Length()))
 		o.Cut = all.describeCut()
 	} else {

@@ -10,9 +10,9 @@ import (
 	"statnet/stat"
 )
 
-// PagePatient is a patient on the page of a course. Her section is drawn only while the page is written.
+// PagePatient is a patient on the page of a trend. Her section is drawn only while the page is written.
 type PagePatient struct {
-	Course
+	Trend
 	ID       string // of her section
 	from, to time.Time
 }
@@ -21,7 +21,7 @@ type PagePatient struct {
 func (p PagePatient) Section() HolterSection { return HolterOf(p.Unpack(), p.from, p.to).Page(p.ID) }
 
 // HolterSection is one patient's part of a Holter report. The dashboard and the saved report show
-// the same one. It is never stored, but drawn again from the stored course.
+// the same one. It is never stored, but drawn again from the stored trend.
 type HolterSection struct {
 	ID      string // of its section; every id within it begins with this one
 	Title   string

@@ -11,7 +11,7 @@ import (
 // Print writes a result as the query command prints it. Format [cli.Table] is for people; the others
 // get unrounded values under stable names.
 func Print(w io.Writer, format cli.Format, o Output) error {
-	all := CoursesOf(o.Result)
+	all := TrendsOf(o.Result)
 	switch {
 	case format == cli.Table:
 		return cli.Print(w, format, nil, terminalRows(o))
@@ -23,16 +23,16 @@ func Print(w io.Writer, format cli.Format, o Output) error {
 	case format == cli.CSV:
 		return all.WriteCSV(w)
 	}
-	return printCourses(w, format, o, all.Unpacked())
+	return printTrends(w, format, o, all.Unpacked())
 }
 
-// PrintWithoutECG is like [Print] in JSON, but omits the ECG strips of courses.
+// PrintWithoutECG is like [Print] in JSON, but omits the ECG strips of trends.
 func PrintWithoutECG(w io.Writer, o Output) error {
-	all := CoursesOf(o.Result)
+	all := TrendsOf(o.Result)
 	if all == nil {
 		return Print(w, cli.JSON, o)
 	}
-	return printCourses(w, cli.JSON, o, func(yield func(stat.PatientCourse) bool) {
+	return printTrends(w, cli.JSON, o, func(yield func(stat.PatientTrend) bool) {
 		for c := range all.Unpacked() {
 			if c.ECG = nil; !yield(c) {
 				return
@@ -41,7 +41,7 @@ func PrintWithoutECG(w io.Writer, o Output) error {
 	})
 }
 
-func printCourses(w io.Writer, format cli.Format, o Output, all iter.Seq[stat.PatientCourse]) error {
-	o.Value.Object = Courses{}
+func printTrends(w io.Writer, format cli.Format, o Output, all iter.Seq[stat.PatientTrend]) error {
+	o.Value.Object = Trends{}
 	return cli.PrintList(w, format, o, "value", all)
 }

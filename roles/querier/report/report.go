@@ -8,7 +8,7 @@
 //
 // The package works on plain data that the querier has already verified. It contacts no node and
 // writes no file. Times are shown in the local time zone. Trends stay compressed, and every format
-// writes them patient by patient; see [Course].
+// writes them patient by patient; see [Trend].
 package report
 
 import (
@@ -29,7 +29,7 @@ type Input struct {
 // title returns the heading of every document.
 func (in Input) title() string {
 	title := NameOf(in.Output.Statistic, in.Output.Signal)
-	if in.Output.Statistic == stat.Course {
+	if in.Output.Statistic == stat.Trend {
 		title = "Heart rhythm"
 	}
 	switch {
@@ -48,5 +48,5 @@ func (in Input) title() string {
 // WriteHTML writes the result as a self-contained HTML file.
 func (in Input) WriteHTML(w io.Writer) error {
 	o := in.Output
-	return WithPatients(in.Page(), CoursesOf(o.Result), o.Window.From, o.Window.To).Write(w)
+	return WithPatients(in.Page(), TrendsOf(o.Result), o.Window.From, o.Window.To).Write(w)
 }

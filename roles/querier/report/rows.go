@@ -154,7 +154,7 @@ func proofLines(o Output) [][]string {
 	}
 	text := "full: every epoch, answer, sub-key and share, checked by the verifiers"
 	switch {
-	case o.Statistic == stat.Course:
+	case o.Statistic == stat.Trend:
 		text = "full: every epoch, checked by the verifiers; all five minutes were compared with them here"
 	case v.Epochs.areAllVerified():
 		text += " and here"
@@ -168,7 +168,7 @@ func proofLines(o Output) [][]string {
 func proofLimits(o Output) (rows [][]string) {
 	v := o.Verification
 	switch {
-	case v.Proofs == "none" && o.Statistic == stat.Course:
+	case v.Proofs == "none" && o.Statistic == stat.Trend:
 		return [][]string{{"not checked", "proofs: none. A gateway could falsify its own values undetected"}}
 	case v.Proofs == "none":
 		return [][]string{{"not checked", "proofs: none. A gateway could falsify its own values, or a server its key-switch share, undetected"}}

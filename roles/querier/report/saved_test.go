@@ -25,7 +25,7 @@ func everySum() (out []stat.Spec) {
 		for form := range 6 {
 			spec := base
 			spec.Statistic, spec.Signal, spec.Rhythm, spec.All = s, []stat.Signal{stat.RR, stat.HR}[form%2], form/2 == 1, form/2 == 2
-			if s != stat.Course && spec.Validate() == nil {
+			if s != stat.Trend && spec.Validate() == nil {
 				out = append(out, spec)
 			}
 		}
@@ -183,7 +183,7 @@ func TestATrendsBundleHasTheMeanRateAndTheVarianceOfItsPage(t *testing.T) {
 	in := emptyInput()
 	first := in.Output.Window.From.Unix() / stat.EpochSeconds
 	in.setPatients("p-1")
-	in.setCourses(t, []stat.PatientCourse{stat.CourseOf("p-1", "gw-1", []stat.Epoch{
+	in.setTrends(t, []stat.PatientTrend{stat.TrendOf("p-1", "gw-1", []stat.Epoch{
 		{Number: first, N: 333, S1: 333 * 900, S2: 333 * 900 * 900, OBS: 300},
 		{Number: first + 1, N: 273, S1: 273 * 1100, S2: 273 * 1100 * 1100, OBS: 300, REJ: 100},
 	})})

@@ -98,7 +98,7 @@ func describePatients(o Output) string {
 		count += " of " + CountPatients(o.Eligible) + o.countedIn()
 	}
 	switch {
-	case o.Statistic == stat.Course: // it has a row for each of them
+	case o.Statistic == stat.Trend: // it has a row for each of them
 		return count
 	case o.Cohort != "":
 		return count + " (cohort " + o.Cohort + ")"

@@ -41,7 +41,7 @@ func TestWhenAResultCountsItsUnrecordedPatients(t *testing.T) {
 		"partial":      {func(o *Output) { o.Partial = &Shortfall{} }, "20 (cohort all)", ""},
 		"suppressed":   {func(o *Output) { o.LeftOut = &LeftOut{} }, "20 (cohort all)", ""},
 		"no answer":    {func(o *Output) { o.Gateways.Excluded = []Excluded{{Reason: "no_answer"}} }, "20 (cohort all)", ""},
-		"a trend":      {func(o *Output) { o.Statistic = stat.Course }, "20 of 29 patients", "20 of 29 patients were recorded"},
+		"a trend":      {func(o *Output) { o.Statistic = stat.Trend }, "20 of 29 patients", "20 of 29 patients were recorded"},
 		"hidden hours": {func(o *Output) { o.Statistic, o.Patients = stat.Series, stat.Cell{} }, "0 (cohort all)", ""},
 		"a series": {func(o *Output) { o.Statistic = stat.Series },
 			"20 of 29 patients in the fullest hour (cohort all)", "20 of 29 patients were recorded in the fullest hour"},

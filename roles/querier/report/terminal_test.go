@@ -59,19 +59,19 @@ func TestOnePatientInTheTerminal(t *testing.T) {
 	in := holterWard(t)
 	var text strings.Builder
 	for _, c := range unpacked(in.Output.Result)[1:] {
-		in.setCourses(t, []stat.PatientCourse{c})
+		in.setTrends(t, []stat.PatientTrend{c})
 		text.WriteString(printedAs(t, cli.Table, in.Output))
 	}
 	golden(t, "patient.txt", text.String())
 }
 
 func TestAnalysedTimeIsObservedTime(t *testing.T) {
-	c := stat.PatientCourse{AnalysedSeconds: 600, FiveMinutes: []stat.FiveMinutes{{ECGAnalysed: true, ObservedSeconds: 300}, {ECGAnalysed: true, ObservedSeconds: 6}}}
+	c := stat.PatientTrend{AnalysedSeconds: 600, FiveMinutes: []stat.FiveMinutes{{ECGAnalysed: true, ObservedSeconds: 300}, {ECGAnalysed: true, ObservedSeconds: 6}}}
 	must.Equal(t, describeVentricular(c), "0 beats in 5 min of analysed ECG")
 }
 
 func TestACutTrendDoesNotClaimAllOfTheTime(t *testing.T) {
-	o := dayInput(t, midnight, days.New(midnight, true).Course("p-1")).Output
+	o := dayInput(t, midnight, days.New(midnight, true).Trend("p-1")).Output
 	o.Cut = "the window was rounded"
 	must.ContainsIf(t, oneLine(printedAs(t, cli.Table, o)), "time was read", false)
 }
@@ -80,7 +80,7 @@ func TestABriefFindingKeepsWhatMatters(t *testing.T) {
 	d := paroxysmalDay()
 	d.AddEvent(event.Asystole, time.Hour, 15*time.Second, 0)
 	d.AddEvent(event.SignalLost, 23*time.Hour, time.Hour, 0)
-	inOrder(t, describeBriefly(d.Course("p-1"), 24*time.Hour, 40), "Asystole", "since 23:00", checkPatient, "AF burden", "Not read: 1 h")
+	inOrder(t, describeBriefly(d.Trend("p-1"), 24*time.Hour, 40), "Asystole", "since 23:00", checkPatient, "AF burden", "Not read: 1 h")
 }
 
 func TestANumberStaysWithItsUnit(t *testing.T) {

@@ -80,7 +80,7 @@ func TestAWardLineKeepsTheFigureOfEachDangerousEvent(t *testing.T) {
 		d := days.New(midnight, true)
 		tt.add(d)
 		for _, columns := range []int{72, 40, 14} {
-			if line := describeBriefly(d.Course("p-0001"), 24*h, columns); strings.Count(line, tt.want) != 1 {
+			if line := describeBriefly(d.Trend("p-0001"), 24*h, columns); strings.Count(line, tt.want) != 1 {
 				t.Errorf("%s, in %d columns: got %q, want %q once", name, columns, line, tt.want)
 			}
 		}
@@ -93,6 +93,6 @@ func TestAWardLineHasFiguresOnlyForTheHeadlineAndDangerousEvents(t *testing.T) {
 		d := days.New(midnight, true)
 		d.AddEvent(event.Pause, time.Hour, 6*time.Second, 0)
 		d.AddEvent(event.VentricularTachycardia, 5*time.Hour, 28*time.Second, rate)
-		must.Equal(t, describeBriefly(d.Course("p-0001"), 24*time.Hour, 72), want)
+		must.Equal(t, describeBriefly(d.Trend("p-0001"), 24*time.Hour, 72), want)
 	}
 }

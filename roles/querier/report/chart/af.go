@@ -34,26 +34,26 @@ const (
 	leastAF     = 4 // so that the shortest episode is visible
 )
 
-// Row draws the timeline without labels, to stand under [Course.Row].
+// Row draws the timeline without labels, to stand under [Trend.Row].
 func (t AFTimeline) Row() template.HTML {
 	var all AFRow
 	for _, r := range t.Rows {
 		all.Epochs, all.Onsets = append(all.Epochs, r.Epochs...), append(all.Onsets, r.Onsets...)
 	}
 	return twice(t.Label, rowWidth, func(v *canvas) float64 {
-		a := area{canvas: v, Course: all.window(), top: onsetHeight, bottom: onsetHeight + 12}
+		a := area{canvas: v, Trend: all.window(), top: onsetHeight, bottom: onsetHeight + 12}
 		a.drawAF(all)
 		return a.bottom + 1
 	})
 }
 
-// Whole draws the timeline with its axis, at the sizes of [Course.Day].
+// Whole draws the timeline with its axis, at the sizes of [Trend.Day].
 func (t AFTimeline) Whole() template.HTML {
 	if len(t.Rows) > 1 {
 		return thrice(t.Label, t.drawDays)
 	}
 	return thrice(t.Label, func(v *canvas) float64 {
-		a := area{canvas: v, Course: t.Rows[0].window(), left: laneNamesWidth, right: 4, top: onsetHeight, bottom: onsetHeight + 32}
+		a := area{canvas: v, Trend: t.Rows[0].window(), left: laneNamesWidth, right: 4, top: onsetHeight, bottom: onsetHeight + 32}
 		full := "100 %"
 		if v.narrow {
 			a.left, full = axisWidth, "100"
@@ -83,8 +83,8 @@ func (t AFTimeline) drawDays(v *canvas) float64 {
 	return a.bottom + 19
 }
 
-func (r AFRow) window() Course {
-	return Course{From: r.Epochs[0].From, To: r.Epochs[len(r.Epochs)-1].From.Add(five)}
+func (r AFRow) window() Trend {
+	return Trend{From: r.Epochs[0].From, To: r.Epochs[len(r.Epochs)-1].From.Add(five)}
 }
 
 // byTimeOfDay moves a row to the day of the zero time. An hour that the clocks repeat is drawn over itself.
