@@ -11,7 +11,7 @@ import (
 // combination of its lists, and the rules of one querier add up.
 type Rule struct {
 	Querier    string          `yaml:"querier" required:"true" example:"dr-a" doc:"the querier that the rule applies to"`
-	Statistics []string        `yaml:"statistics" required:"true" enum:"count|sum|mean|variance|stddev|rmssd|pnn50|cv|min|max|median|quantile|histogram|summary|arrhythmia|burden|profile|series|course|ecg|patients" example:"[mean, variance]" doc:"allowed statistics; course (the patient trend) is for named patients only, and also reveals their totals since the stay began; ecg adds 30 s strips to it; patients counts each patient of a cohort once, and for research excludes pooled statistics of the same patients"`
+	Statistics []string        `yaml:"statistics" required:"true" enum:"count|sum|mean|variance|stddev|rmssd|pnn50|cv|min|max|median|quantile|histogram|summary|arrhythmia|burden|profile|series|course|ecg|patients" example:"[mean, variance]" doc:"allowed statistics; trend, which cluster.yaml and signed policies spell course, is for named patients only, and also reveals their totals since the stay began; ecg adds 30 s strips to it; patients counts each patient of a cohort once, and for research excludes pooled statistics of the same patients"`
 	Signals    []string        `yaml:"signals" required:"true" enum:"rr|hr" example:"[rr, hr]" doc:"allowed signals: rr in ms, hr in 1/min"`
 	Cohorts    []string        `yaml:"cohorts" example:"[ward-a]" doc:"allowed cohorts; the first one is the default for a query that names none"`
 	Patients   []string        `yaml:"patients" example:"[p-0001]" doc:"patients whom this querier treats and may query by name; only with purpose clinical. Disclosure control does not restrict a query about a cohort whose patients are all named here"`
@@ -20,7 +20,7 @@ type Rule struct {
 	Purpose    string          `yaml:"purpose" required:"true" enum:"clinical|research" example:"clinical" doc:"clinical: treatment; research: registered cohorts only"`
 	Grain      Duration        `yaml:"grain" example:"1h" doc:"windows begin and end at multiples of this, a multiple of 5m; research: at least 1h. Default: 5m, research 1h; in ward.yaml 1d for a clinical rule whose querier may name nobody"`
 	MaxRepeats int             `yaml:"max_repeats" example:"32" doc:"how often the querier may query the same statistic of the same patients over the same window. Default: 32"`
-	Budget     int             `yaml:"budget" example:"1000" doc:"units that all queriers together may spend on one patient in a day (UTC). Most queries cost 1; course and series cost 1 for each hour, and profile up to 24. Default: 1000"`
+	Budget     int             `yaml:"budget" example:"1000" doc:"units that all queriers together may spend on one patient in a day (UTC). Most queries cost 1; trend and series cost 1 for each hour, and profile up to 24. Default: 1000"`
 }
 
 // Defaults of a Rule.
@@ -58,6 +58,39 @@ func rulesWithDefaults(in []Rule) []Rule {
 	return out
 }
 
+// People type and read trendWord for the statistic that policies, records and JSON store as trendName.
+const trendWord, trendName = "trend", "course"
+
+// StoredName returns the name under which a typed statistic is stored. Verifiers accept no other.
+func StoredName(statistic string) string {
+	if statistic == trendWord {
+		return trendName
+	}
+	return statistic
+}
+
+// Word returns what people read and type for a stored statistic.
+func Word[Name ~string](statistic Name) string {
+	if statistic == trendName {
+		return trendWord
+	}
+	return string(statistic)
+}
+
+// StoredNames returns the [StoredName] of each statistic.
+func StoredNames(statistics []string) []string { return translate(statistics, StoredName) }
+
+// Words returns the [Word] of each statistic.
+func Words(statistics []string) []string { return translate(statistics, Word) }
+
+func translate(statistics []string, each func(string) string) []string {
+	out := slices.Clone(statistics)
+	for i, s := range out {
+		out[i] = each(s)
+	}
+	return out
+}
+
 // ECG in a rule's statistics adds ECG strips to patient trends. No default grants it.
 const ECG = "ecg"
 
@@ -68,8 +101,12 @@ const PerPatient = "patients"
 // Statistics lists the statistics that defaults grant: all but [PerPatient]. Package stat computes
 // them, and a test keeps the two lists equal.
 func Statistics() []string {
+	return slices.DeleteFunc(statisticsField().enum, func(s string) bool { return s == ECG || s == PerPatient })
+}
+
+func statisticsField() field {
 	fields := fieldsOf(reflect.TypeFor[Rule]())
-	return slices.DeleteFunc(slices.Clone(fields[indexOf(fields, "statistics")].enum), func(s string) bool { return s == ECG || s == PerPatient })
+	return fields[indexOf(fields, "statistics")]
 }
 
 // ShowsECG reports whether the policy grants any querier the ECG of a present or former patient.

@@ -44,6 +44,10 @@ func Schema(kind string) ([]byte, error) {
 		t, title = reflect.TypeFor[Ward](), "statnet ward.yaml"
 	}
 	s := schemaOf(t)
+	if kind == WardSchema {
+		statistic := s.Properties["policy"].Items.Properties["statistics"].Items
+		statistic.Enum = append(statistic.Enum, trendWord)
+	}
 	s.Schema = "https://json-schema.org/draft/2020-12/schema"
 	s.ID = "urn:statnet:schema:" + kind + ":v1"
 	s.Title = title

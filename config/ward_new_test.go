@@ -1,10 +1,12 @@
 package config
 
 import (
+	"bytes"
 	"strings"
 	"testing"
 
 	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 func TestAFaultOfAPatchIsReportedOnceAtItsLine(t *testing.T) {
@@ -67,4 +69,24 @@ policy:
 	}
 	must.Equal(t, grains(ParseNewWard("ward.yaml", []byte(text))), []string{"1d", "5m", "5m", "5m", "1h"})
 	must.Equal(t, grains(ParseWard("ward.yaml", []byte(text))), []string{"5m", "5m", "5m", "5m", "1h"})
+}
+
+func TestOnlyAWardFileTakesTheWordTrend(t *testing.T) {
+	parse := func(statistics string) (*Ward, error) {
+		return ParseNewWard("ward.yaml", []byte("version: 1\nname: home.example\nhost: 127.0.0.1\nqueriers: [{id: q}]\n"+
+			"gateways: [{id: gw-1, patches: [{id: patch-1, patient: a, source: {kind: synth, history: 1h}}]}]\n"+
+			"policy: [{querier: q, statistics: "+statistics+", signals: [rr], patients: [a], min_cohort: 1, purpose: clinical}]\n"))
+	}
+	for _, statistics := range []string{"[mean, trend]", "[mean, course]"} {
+		w, err := parse(statistics)
+		must.OK(t, err)
+		must.Equal(t, w.Policy[0].Statistics, []string{"mean", "course"})
+	}
+
+	_, err := parse("[trnd]")
+	must.Equal(t, len(AsProblems(err)), 1)
+	must.Contains(t, err.Error(), "series, trend, ecg, patients; did you mean trend?")
+
+	_, err = ParseCluster("cluster.yaml", bytes.Replace(testkit.Read(t, "../deploy/cluster.yaml"), []byte("statistics: ["), []byte("statistics: [trend, "), 1))
+	must.Contains(t, err.Error(), `"trend" is not one of`)
 }

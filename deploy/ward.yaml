@@ -47,7 +47,7 @@ officers:
 # The access policy. A query that no rule permits is refused. The cohort "all" has every patient.
 policy:
   - querier: dr-a
-    statistics: [mean, variance, summary, arrhythmia, profile, series, course] # the dashboard needs course; add ecg for its ECG strips
+    statistics: [mean, variance, summary, arrhythmia, profile, series, trend] # the dashboard needs trend; add ecg for its ECG strips
     signals: [rr, hr]
     cohorts: [all]
     # The patients whom dr-a treats and may query by name. While this list covers the cohort,

@@ -15,7 +15,7 @@ func Caution(s Statistic) string {
 	if s == Arrhythmia {
 		return Understated
 	}
-	return Understated + "; --stat course judges the rhythm of a patient and --stat arrhythmia that of a cohort, if the policy grants it"
+	return Understated + "; --stat trend judges the rhythm of a patient and --stat arrhythmia that of a cohort, if the policy grants it"
 }
 
 // note adds the caveats that a reader of r needs.

@@ -56,7 +56,7 @@ func TestObservedSecondsOfSegments(t *testing.T) {
 		"a short epoch stays as it is":        {segmentsOf(10, steady(10)...), 110, 110},
 		"long intervals are lost more often":  {segmentsOf(80, 500, 1500), 250, 180},
 		"a list has no time for them":         {segmentsOf(80, 500, 1500), 160, 160},
-		"a strap's fractions of a second":     {segmentsOf(20, 2500, 2500, 2500), 140, 150},
+		"a patch's fractions of a second":     {segmentsOf(20, 2500, 2500, 2500), 140, 150},
 		"at most a second for each segment":   {segmentsOf(2, steady(100)...), 190, 192},
 		"at most an epoch":                    {segmentsOf(2, steady(151)...), 299, 300},
 	} {

@@ -107,7 +107,7 @@ func (spec Spec) Validate() error {
 	refuse(spec.Rhythm && (spec.Signal != RR || !is(Summary, Arrhythmia, Profile)), "rhythm: only with summary, arrhythmia and profile of rr")
 	refuse(spec.Undivided && !spec.Divides(), "undivided: %s has no parts within and between patients", spec.Statistic)
 	refuse(spec.All && !spec.OffersAll(), "all: only with variance and stddev of rr")
-	refuse(spec.ECG && !is(Trend), "ecg: only with course")
+	refuse(spec.ECG && !is(Trend), "ecg: only with trend")
 	refuse(spec.Closed && !is(Profile), "closed: only a profile has cells")
 	refuse(is(Profile) != (spec.Cells != 0) || spec.Cells>>NumCells != 0, "cells %#x: a profile opens 1 to %d, no other statistic any", spec.Cells, NumCells)
 	if len(errs) > 0 {

@@ -373,10 +373,10 @@ func (cfg *settings) findGrant(querier string, spec stat.Spec, q *record.Query) 
 	}
 	if q.Cohort == "" {
 		return grant{}, refuseByPolicy("P2", "%s may not query %s of %s for these patients for purpose %q",
-			querier, spec.Statistic, spec.Signal, q.Purpose)
+			querier, config.Word(spec.Statistic), spec.Signal, q.Purpose)
 	}
 	return grant{}, refuseByPolicy("P1", "%s may not query %s of %s for cohort %q for purpose %q",
-		querier, spec.Statistic, spec.Signal, q.Cohort, q.Purpose)
+		querier, config.Word(spec.Statistic), spec.Signal, q.Cohort, q.Purpose)
 }
 
 // Genesis returns the only GENESIS that [State.Step] accepts for a cluster. One of its operators

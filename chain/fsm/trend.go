@@ -24,11 +24,11 @@ func (g grant) trendCost(q *record.Query) (units int, err error) {
 	epochs := (q.To - q.From) / record.WindowGrain
 	switch {
 	case q.Cohort != "":
-		return 0, refuseByPolicy("P2", "a course is about named patients only")
+		return 0, refuseByPolicy("P2", "a trend is about named patients only")
 	case epochs > stat.MaxTrend:
-		return 0, refuseByPolicy("P0", "a course of %d h: at most %d", epochs/12, stat.MaxTrend/12)
+		return 0, refuseByPolicy("P0", "a trend of %d h: at most %d", epochs/12, stat.MaxTrend/12)
 	case g.Grain > config.DefaultGrain:
-		return 0, refuseByPolicy("P4", "a course shows every 5 minutes, and the policy allows multiples of %s only", g.Grain)
+		return 0, refuseByPolicy("P4", "a trend shows every 5 minutes, and the policy allows multiples of %s only", g.Grain)
 	}
 	return int((epochs + 11) / 12), nil
 }
@@ -36,7 +36,7 @@ func (g grant) trendCost(q *record.Query) (units int, err error) {
 // checkTrendAge refuses a trend of a period for which gateways store only hourly sums.
 func (s *State) checkTrendAge(q *record.Query) error {
 	if q.Statistic == string(stat.Trend) && s.Grain(q.From) > record.WindowGrain {
-		return refuseByPolicy("P4", "a course shows every 5 minutes, and sums older than %d days are kept by the hour", fineRetentionMS/dayMS)
+		return refuseByPolicy("P4", "a trend shows every 5 minutes, and sums older than %d days are kept by the hour", fineRetentionMS/dayMS)
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func (f Format) Encode(c Trend, epochs int, ecg bool) ([]byte, error) {
 		b = append(append(b, states[i]...), p.encodeNotes()...)
 	}
 	if len(points) > epochs+1 || len(b) > room {
-		return nil, fmt.Errorf("encode course: %d states in %d bytes do not fit into %d epochs", len(points), len(b), epochs)
+		return nil, fmt.Errorf("encode trend: %d states in %d bytes do not fit into %d epochs", len(points), len(b), epochs)
 	}
 	size := f.Size(epochs, ecg)
 	for _, s := range c.Strips {
@@ -53,13 +53,13 @@ func (c Trend) encodeStates(f Format) (states [][]byte, err error) {
 	var before zk.State
 	for i, p := range c.Points {
 		if p.Epoch < before.Epoch || i > 0 && p.Epoch == before.Epoch {
-			return nil, fmt.Errorf("encode course: epoch %d after %d", p.Epoch, before.Epoch)
+			return nil, fmt.Errorf("encode trend: epoch %d after %d", p.Epoch, before.Epoch)
 		}
 		b := binary.AppendUvarint(binary.AppendUvarint(nil, uint64(p.Epoch-before.Epoch)), uint64(p.LastRR))
 		old := f.counters(&before)
 		for j, v := range f.counters(&p.State) {
 			if *v < *old[j] {
-				return nil, fmt.Errorf("encode course: a sum of epoch %d is below the one before", p.Epoch)
+				return nil, fmt.Errorf("encode trend: a sum of epoch %d is below the one before", p.Epoch)
 			}
 			b = binary.AppendUvarint(b, *v-*old[j])
 		}

@@ -78,7 +78,7 @@ func Seal(public, plain []byte, of Context) ([]byte, error) {
 	}
 	sealed, err := hpke.Seal(to, kdf, aead, of.info(), plain)
 	if err != nil {
-		return nil, fmt.Errorf("seal a course: %w", err)
+		return nil, fmt.Errorf("seal a trend: %w", err)
 	}
 	return sealed, nil
 }
@@ -87,7 +87,7 @@ func Seal(public, plain []byte, of Context) ([]byte, error) {
 func (k *Key) Open(sealed []byte, of Context) ([]byte, error) {
 	plain, err := hpke.Open(k.private, kdf, aead, of.info(), sealed)
 	if err != nil {
-		return nil, fmt.Errorf("open the course of %s: %w", of.Gateway, err)
+		return nil, fmt.Errorf("open the trend of %s: %w", of.Gateway, err)
 	}
 	return plain, nil
 }

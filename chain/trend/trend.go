@@ -25,7 +25,7 @@ import (
 )
 
 // ErrDamaged reports bytes that Encode never writes.
-var ErrDamaged = errors.New("course is damaged")
+var ErrDamaged = errors.New("trend is damaged")
 
 // MaxStrips is the maximum number of ECG strips in a trend.
 const MaxStrips = 12

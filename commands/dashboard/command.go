@@ -34,7 +34,7 @@ func Command() *cobra.Command {
 gateway and patch. Results are verified and decrypted on this computer, as by statnet query, and do not leave it.
 The printed address works once, for one browser. If that browser was closed, open http://127.0.0.1 with the same port:
 a new address is then printed here. Ctrl-C stops the dashboard; a running query continues, and its result can be fetched
-later. Operators get only the page Ward, on which they admit, move and discharge residents.
+later. Operators get only the page Ward, on which they admit, move and discharge patients.
 
 On Linux, the package's icon runs statnet dashboard --open. That signs the browser in to a doctor's dashboard, and
 starts it if necessary. For the staff of statnet up --desk it opens the ward's desk. It shows a failure as a page.`,

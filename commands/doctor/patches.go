@@ -43,7 +43,7 @@ func (d *Doctor) describePatients(states []health.PatchState, now time.Time) (li
 		case verdict.Obstacle == health.Withheld:
 			check, next = "patient "+s.Patient, "if this lasts, run statnet status on the operator's machine; to change the loan: "+d.lendRemedy(s.Patient)
 		case verdict.Obstacle == health.NoLoan && d.hasStock():
-			check, next = "patient "+s.Patient, "lend a strap: "+d.lendRemedy(s.Patient)
+			check, next = "patient "+s.Patient, "lend a patch: "+d.lendRemedy(s.Patient)
 		case kind == health.Waiting:
 			next = "statnet patient list on the operator's machine shows where its patient is; if the patient has left: sudo statnet patch remove PATIENT"
 		case kind == health.FileFailed:

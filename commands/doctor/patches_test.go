@@ -33,12 +33,12 @@ func TestStockIsNoProblem(t *testing.T) {
 		state health.PatchState
 		want  Line
 	}{
-		{health.PatchState{Patient: "strap-7", Patch: "strap-7", Number: 7, State: "waiting: the policy"}, Line{OK, "stock", "recorded for nobody: strap 7", ""}},
-		{health.PatchState{Patient: "p-1", State: health.NoPatchState}, Line{Warn, "patient p-1", "no patch", "lend a strap: " + lend}},
-		{health.PatchState{Patient: "p-1", State: health.NoPatchState, Withheld: "strap 7 is a file"}, Line{Warn, "patient p-1",
-			"the gateway withholds the loan: strap 7 is a file", "if this lasts, run statnet status on the operator's machine; to change the loan: " + lend}},
+		{health.PatchState{Patient: "strap-7", Patch: "strap-7", Number: 7, State: "waiting: the policy"}, Line{OK, "stock", "recorded for nobody: strap-7", ""}},
+		{health.PatchState{Patient: "p-1", State: health.NoPatchState}, Line{Warn, "patient p-1", "no patch", "lend a patch: " + lend}},
+		{health.PatchState{Patient: "p-1", State: health.NoPatchState, Withheld: "strap-7 is a file"}, Line{Warn, "patient p-1",
+			"the gateway withholds the loan: strap-7 is a file", "if this lasts, run statnet status on the operator's machine; to change the loan: " + lend}},
 		{health.PatchState{Patient: "p-1", Patch: "strap-7", Number: 7, State: "connected", LentSince: now}, Line{Warn, "patch strap-7",
-			"no heartbeat from strap 7 yet (connected)", "check the patient first, then that the patch is worn and near this gateway"}},
+			"no heartbeat from strap-7 yet (connected)", "check the patient first, then that the patch is worn and near this gateway"}},
 	} {
 		must.Equal(t, d.describePatients([]health.PatchState{tt.state}, now), []Line{tt.want})
 	}

@@ -124,7 +124,7 @@ func enroll(ctx context.Context, r Request, keys *provision.NewKeys) (*Outcome, 
 	}
 	if id.Role == pki.RoleGateway {
 		if len(filed.Patients) == 0 {
-			out.Missing = append(out.Missing, "number its straps, on this gateway: sudo statnet patch assign strap-NUMBER ADDRESS",
+			out.Missing = append(out.Missing, "number its patches, on this gateway: sudo statnet patch assign strap-NUMBER ADDRESS",
 				"admit its patients on the page Ward, or: sudo statnet patient admit PATIENT --gateway "+id.ID+" --doctor DOCTOR --strap NUMBER --yes "+officerKeyFlag)
 		} else {
 			out.Missing = append(out.Missing, "assign their patches: sudo statnet patch assign PATIENT ADDRESS")

@@ -9,7 +9,7 @@ import (
 	"statnet/chain/record"
 )
 
-// A patient trend (--stat course) has no TALLY, so no record lists its patients. Its END has the
+// A patient trend (--stat trend) has no TALLY, so no record lists its patients. Its END has the
 // outcome and the digest of a list of the answers, which verifiers store for keep_blobs. The state
 // drops the query after 90 days; the END stays in the ledger.
 

@@ -39,7 +39,7 @@ func Command() *cobra.Command {
 	var f flags
 	cmd := &cobra.Command{
 		Use:   "notify",
-		Short: "Send a notice when a strap is silent or a patient has a dangerous finding",
+		Short: "Send a notice when a patch is silent or a patient has a dangerous finding",
 		Long: `Runs until it is stopped, and sends notices as plain text to a URL, such as that of an ntfy topic. Without
 --url-file it prints them, which suits a silent trial week. A notice names no patient and no rhythm.
 
@@ -50,7 +50,7 @@ urgent event. Both send a summary at 08:00.
 
 With --day, residents may leave their rooms: within those hours, a silence that began with the Bluetooth link down
 is reported after two hours. That also delays the notice of a resident who collapses out of range. Do not use it
-with heart-rate straps, whose link drops when the heart stops.
+with heart-rate chest straps, whose link drops when the heart stops.
 
 statnet is no alarm system: a finding is reported 3 to 18 minutes after the event, and some events are missed.
 With --every 5m it is reported after 3 to 8 minutes. That triples the watch's queries and their share of every
@@ -63,8 +63,8 @@ node's disk. A patient stays at 15 minutes if a rule about her has a budget unde
 	}
 	cmd.Flags().StringVar(&f.urlFile, "url-file", "", "file of mode 0600 with the URL that gets the notices (default: standard output)")
 	cmd.Flags().StringVar(&f.aliveFile, "alive-url-file", "", "file of mode 0600 with a URL that is called every 30 minutes while the watch works")
-	cmd.Flags().DurationVar(&f.silence, "silence", outageAfter, "operators: how long a strap may be silent without a notice, at least 5m")
-	cmd.Flags().StringVar(&f.day, "day", "", "operators: hours in this computer's time zone in which residents may be out of range for 2 h, e.g. 07:00-20:00")
+	cmd.Flags().DurationVar(&f.silence, "silence", outageAfter, "operators: how long a patch may be silent without a notice, at least 5m")
+	cmd.Flags().StringVar(&f.day, "day", "", "operators: hours in this computer's time zone in which patients may be out of range for 2 h, e.g. 07:00-20:00")
 	cmd.Flags().DurationVar(&f.every, "every", roundEvery, "queriers: the time between rounds, 15m or 5m")
 	return cmd
 }
@@ -93,11 +93,11 @@ func (f flags) run(cmd *cobra.Command) (err error) {
 	defer n.Close()
 	for _, name := range []string{"silence", "day"} {
 		if n.Config.Role == config.RoleQuerier && cmd.Flags().Changed(name) {
-			return cli.Usagef(help, "--%s: only an operator reports silent straps, and %s is a querier", name, n.Config.ID)
+			return cli.Usagef(help, "--%s: only an operator reports silent patches, and %s is a querier", name, n.Config.ID)
 		}
 	}
 	if day.isSet() {
-		n.Log.Info("by day, residents may be out of range; the hours are in this computer's time zone", "day", day.describe(time.Now()), "for", config.Duration(awayLimit))
+		n.Log.Info("by day, patients may be out of range; the hours are in this computer's time zone", "day", day.describe(time.Now()), "for", config.Duration(awayLimit))
 	}
 	ledger, err := n.FollowerIn(node.NotifyFile) // its lock also guards the state
 	if err != nil {

@@ -30,7 +30,7 @@ func checkPolicy(c *config.Cluster, id string) error {
 		return faults[0]
 	}
 	return &cli.Error{Code: cli.NotAuthorised, What: id + " may query no patient's trend",
-		Next: fmt.Sprintf("statnet policy grant %s --cohort all --by-name --stat course --budget %d", id, config.WatchBudget)}
+		Next: fmt.Sprintf("statnet policy grant %s --cohort all --by-name --stat trend --budget %d", id, config.WatchBudget)}
 }
 
 func allowsTrends(r config.Rule) bool {

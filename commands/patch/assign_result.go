@@ -187,7 +187,7 @@ func (r Removed) rows() cli.Rows {
 	case r.after.Number != numbered.None:
 		rows.Notes = []string{r.Patient + " is recorded by " + r.after.Number.String() + ", which the policy lends" + endLoan}
 	case r.after.Withheld != "":
-		rows.Notes = []string{"the policy lends " + r.Patient + " a strap, which the gateway may start to record" + endLoan}
+		rows.Notes = []string{"the policy lends " + r.Patient + " a patch, which the gateway may start to record" + endLoan}
 	}
 	return rows
 }

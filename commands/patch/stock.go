@@ -86,7 +86,7 @@ func (a *assignment) checkReplacement() error {
 	}
 	return &cli.Error{Code: cli.Refused, What: "give " + n.String() + " another address: " + what,
 		Cause: "the heartbeats from " + a.address.String() + " would be stored as those of the wearer of " + n.String(),
-		Next:  "give the new strap a number of its own, and swap on the page Ward; if that wearer has the new strap on, or there is none, repeat the command with --reassign"}
+		Next:  "give the new patch a number of its own, and swap on the page Ward; if that wearer has the new patch on, or there is none, repeat the command with --reassign"}
 }
 
 // checkNewNumber refuses to add a numbered patch whose number is lent already, as it is after the gateway's replacement or
@@ -101,8 +101,8 @@ func (a *assignment) checkNewNumber() error {
 		return nil
 	}
 	return &cli.Error{Code: cli.Refused, What: "add " + n.String() + ": the policy lends that number to " + borrower,
-		Cause: "the heartbeats from this strap would at once be stored as those of " + borrower,
-		Next:  "if " + borrower + " has this strap on, repeat the command with --reassign; otherwise give it another number, and swap on the page Ward"}
+		Cause: "the heartbeats from this patch would at once be stored as those of " + borrower,
+		Next:  "if " + borrower + " has this patch on, repeat the command with --reassign; otherwise give it another number, and swap on the page Ward"}
 }
 
 // noteStock adds to a result what the assignment does to the stock and the loans that the gateway had before it.
@@ -119,16 +119,16 @@ func (a *assignment) noteStock(r *Assigned) {
 // stockNotes returns the notes on a numbered patch that has been assigned.
 func (r *Assigned) stockNotes() (notes []string) {
 	if r.Replaced != "" {
-		notes = append(notes, r.Replaced+" is no longer used; take the number off that strap")
+		notes = append(notes, r.Replaced+" is no longer used; take the number off that patch")
 	}
 	if r.DeletesSynthetic {
-		notes = append(notes, "the synthetic data of its wearer is deleted when this strap starts")
+		notes = append(notes, "the synthetic data of its wearer is deleted when this patch starts")
 	}
 	switch {
 	case r.Wearer != "":
 		return append(notes, "the policy lends "+r.Number.String()+" to "+r.Wearer+", so its heartbeats are stored as those of "+r.Wearer+"; nobody else may wear it")
 	case r.State == stateStopped:
-		notes = append(notes, "take the strap off before the gateway starts, because the policy may already lend "+r.Number.String()+" to a patient")
+		notes = append(notes, "take the patch off before the gateway starts, because the policy may already lend "+r.Number.String()+" to a patient")
 	}
 	return append(notes, r.Number.String()+" is in the stock of "+r.Gateway+"; write the number on it, and lend it on the page Ward or with statnet patient admit --strap")
 }
@@ -140,11 +140,11 @@ func (r *Assigned) loanNotes() (notes []string) {
 	case r.Overrides != numbered.None:
 		notes = append(notes, "this entry overrides the loan of "+r.Overrides.String()+", which no longer records "+r.Patient+undo)
 	case r.mayOverride:
-		notes = append(notes, "this entry overrides any strap that the policy lends to "+r.Patient+undo)
+		notes = append(notes, "this entry overrides any patch that the policy lends to "+r.Patient+undo)
 	}
 	isAdmitted := r.State != stateStopped && !r.waits()
 	if n, err := numbered.Parse(r.Patient); err == nil && !isAdmitted {
-		notes = append(notes, r.Patient+" counts as a patient; for a stock strap: sudo statnet patch remove "+cli.QuotePath(r.Patient)+", then assign it as "+n.Label())
+		notes = append(notes, r.Patient+" counts as a patient; for a numbered patch: sudo statnet patch remove "+cli.QuotePath(r.Patient)+", then assign it as "+n.Label())
 	}
 	return notes
 }

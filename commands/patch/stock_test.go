@@ -24,16 +24,16 @@ func TestAssignMakesAStockPatch(t *testing.T) {
 	r := radio{open: playedDaemon{method: bluez.SecureConnections}.open}
 	out, err := typePatch(t, r, file, "assign strap-7 c0:00:00:00:00:01")
 	must.OK(t, err)
-	if !strings.Contains(out, "strap 7 is in the stock of gw-1") || strings.Contains(out, "admit strap-7") {
+	if !strings.Contains(out, "strap-7 is in the stock of gw-1") || strings.Contains(out, "admit strap-7") {
 		t.Errorf("got %q, want a numbered patch and no admission", out)
 	}
 	must.Contains(t, string(testkit.Read(t, file)), "{id: strap-7, patient: strap-7,")
 
 	for args, want := range map[string]string{
-		"assign strap-07 --synthetic": "strap-07 counts as a patient; for a stock strap: sudo statnet patch remove strap-07, then assign it as strap-7",
+		"assign strap-07 --synthetic": "strap-07 counts as a patient; for a numbered patch: sudo statnet patch remove strap-07, then assign it as strap-7",
 		"assign strap7 --synthetic":   "then assign it as strap-7",
-		"assign p-0001 --synthetic":   "this entry overrides any strap that the policy lends to p-0001",
-		"remove strap-8":              "this gateway has no strap 8",
+		"assign p-0001 --synthetic":   "this entry overrides any patch that the policy lends to p-0001",
+		"remove strap-8":              "this gateway has no strap-8",
 	} {
 		if out, err := typePatch(t, r, file, args); err != nil || !strings.Contains(out, want) {
 			t.Errorf("%s: %q, %v, want %q", args, out, err, want)
@@ -55,19 +55,19 @@ func TestAStockPatchKeepsItsDevice(t *testing.T) {
 		refusal          string // without --reassign
 		note             string // with it
 	}{
-		"a free one for a patient":     {gatewayStates{free}, "p-2", addressOf7, "it is strap 7 of the stock", "strap 7 has left the stock"},
-		"a free one for a number":      {gatewayStates{free}, "strap-8", addressOf7, "it is strap 7 of the stock", "strap 8 is in the stock"},
+		"a free one for a patient":     {gatewayStates{free}, "p-2", addressOf7, "it is strap-7 of the stock", "strap-7 has left the stock"},
+		"a free one for a number":      {gatewayStates{free}, "strap-8", addressOf7, "it is strap-7 of the stock", "strap-8 is in the stock"},
 		"a worn one for a patient":     {gatewayStates{worn}, "p-2", addressOf7, "p-1 wears it", "p-1, who wore it, is no longer recorded"},
-		"a worn one for its wearer":    {gatewayStates{worn}, "p-1", addressOf7, "p-1 wears it", "strap 7 has left the stock; take"},
+		"a worn one for its wearer":    {gatewayStates{worn}, "p-1", addressOf7, "p-1 wears it", "strap-7 has left the stock; take"},
 		"the same device again":        {gatewayStates{worn}, "strap-7", addressOf7, "", ""},
-		"a new device for a free one":  {gatewayStates{free}, "strap-7", otherAddress, "", "take the number off that strap"},
+		"a new device for a free one":  {gatewayStates{free}, "strap-7", otherAddress, "", "take the number off that patch"},
 		"a new device for a worn one":  {gatewayStates{worn}, "strap-7", otherAddress, "p-1 wears it", ""},
 		"while a loan is withheld":     {gatewayStates{free, withheld}, "strap-7", otherAddress, "a patient may wear it", ""},
 		"while the gateway is stopped": {nil, "strap-7", otherAddress, "a patient may wear it", ""},
 		"a new number that is lent":    {gatewayStates{free, lacking}, "strap-8", otherAddress, "the policy lends that number to p-1", ""},
-		"another new number":           {gatewayStates{free, lacking}, "strap-9", otherAddress, "", "strap 9 is in the stock"},
-		"a patient named like a strap": {gatewayStates{patient}, "strap-7", otherAddress, "", "the recording of strap-7 continues"},
-		"an entry for the wearer":      {gatewayStates{worn}, "p-1", otherAddress, "", "overrides the loan of strap 7"},
+		"another new number":           {gatewayStates{free, lacking}, "strap-9", otherAddress, "", "strap-9 is in the stock"},
+		"a patient named like a patch": {gatewayStates{patient}, "strap-7", otherAddress, "", "the recording of strap-7 continues"},
+		"an entry for the wearer":      {gatewayStates{worn}, "p-1", otherAddress, "", "overrides the loan of strap-7"},
 	} {
 		stock := []config.Patch{{ID: "patch-1", Patient: "strap-7", Address: addressOf7}}
 		a := &assignment{node: &config.Node{Patches: stock}, patient: tt.patient, states: tt.states}
@@ -92,8 +92,8 @@ func TestAStockPatchKeepsItsDevice(t *testing.T) {
 }
 
 func TestRemoveSaysWhoIsStillRecorded(t *testing.T) {
-	must.HasPrefix(t, Removed{Patient: "p-1", after: health.PatchState{Number: 7}}.rows().Notes[0], "p-1 is recorded by strap 7")
-	must.HasPrefix(t, Removed{Changed: true, patch: 7, formerWearer: "p-1"}.rows().Notes[0], "p-1 wore strap 7 and is no longer recorded")
+	must.HasPrefix(t, Removed{Patient: "p-1", after: health.PatchState{Number: 7}}.rows().Notes[0], "p-1 is recorded by strap-7")
+	must.HasPrefix(t, Removed{Changed: true, patch: 7, formerWearer: "p-1"}.rows().Notes[0], "p-1 wore strap-7 and is no longer recorded")
 }
 
 func TestTestFindsAStockPatchByItsLabel(t *testing.T) {

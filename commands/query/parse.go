@@ -15,14 +15,14 @@ import (
 // ambiguous input with an error that gives both readings.
 
 // statisticAliases maps other common names to those of statistics.
-var statisticAliases = map[string]string{"sdnn": "stddev", "std": "stddev", "sd": "stddev", "var": "variance", "avg": "mean", "average": "mean", "percentile": "quantile"}
+var statisticAliases = map[string]string{"sdnn": "stddev", "std": "stddev", "sd": "stddev", "var": "variance", "avg": "mean", "average": "mean", "percentile": "quantile", "trends": "trend"}
 
 func parseStatistic(text string) string {
 	name := strings.ToLower(strings.TrimSpace(text))
 	if known, ok := statisticAliases[name]; ok {
 		return known
 	}
-	return name
+	return config.Word(name)
 }
 
 // writtenUnits matches the units that parseDuration shortens for [config.ParseDuration]. It does

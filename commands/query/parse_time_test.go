@@ -186,7 +186,7 @@ func FuzzTimes(f *testing.F) {
 }
 
 func TestTyped(t *testing.T) {
-	for text, want := range map[string]string{"SDNN": "stddev", " Var ": "variance", "Mean": "mean", "RMSSD": "rmssd", "entropy": "entropy"} {
+	for text, want := range map[string]string{"SDNN": "stddev", " Var ": "variance", "Mean": "mean", "Trend": "trend", "course": "trend", "RMSSD": "rmssd", "entropy": "entropy"} {
 		if got := parseStatistic(text); got != want {
 			t.Errorf("statistic %q = %q, want %q", text, got, want)
 		}

@@ -26,9 +26,9 @@ func TestGrantAndRevoke(t *testing.T) {
 		{grantRights(grant{Querier: "dr-b", Cohorts: ward, Statistics: ids("mean variance count"), MinCohort: 5, Grain: config.DefaultGrain}, false),
 			[]string{"~ dr-b, rule 1: min_cohort 6 becomes 5; grain 1d becomes 5m"}},
 		{grantRights(grant{Querier: "dr-b", Patients: ids("p-0001"), Statistics: ids("ecg")}, false),
-			[]string{"+ dr-b, rule 2: may query ecg course of rr hr about each of p-0001 for purpose clinical; min_cohort 5, grain 5m, " + limits, "+ dr-b may see the ECG of p-0001"}},
+			[]string{"+ dr-b, rule 2: may query ecg trend of rr hr about each of p-0001 for purpose clinical; min_cohort 5, grain 5m, " + limits, "+ dr-b may see the ECG of p-0001"}},
 		{revokeRights(grant{Querier: "dr-b", Statistics: ids("course count")}), []string{"~ dr-b, rule 1: statistics loses count",
-			"- dr-b, rule 2: may query ecg course of rr hr about each of p-0001 for purpose clinical; min_cohort 5, grain 5m, " + limits}},
+			"- dr-b, rule 2: may query ecg trend of rr hr about each of p-0001 for purpose clinical; min_cohort 5, grain 5m, " + limits}},
 		{grantRights(grant{Querier: "dr-b", Cohorts: ward, Statistics: ids("mean variance")}, true), []string{"~ dr-b, rule 1: patients gains p-0001 p-0002 p-0003 p-0004 p-0005 p-0006"}},
 		{revokeRights(grant{Querier: "dr-b", Cohorts: ward}), []string{"~ dr-b, rule 1: cohorts loses ward-a"}},
 	} {

@@ -38,7 +38,7 @@ func withPatch(a amendment, patient string, n numbered.Patch) amendment {
 		return nil
 	}
 	if n == numbered.None {
-		a.done += ", and has no strap"
+		a.done += ", and has no patch"
 		return a
 	}
 	a.done += ", and wears " + n.String()
@@ -113,18 +113,18 @@ func loanWarnings(now, next *config.Cluster) (out []string) {
 			out = append(out, fmt.Sprintf("! %s passes straight from %s to %s: nobody may wear it from before the signature until %s reports the change",
 				l.patch, enumerate(others), l.patient, l.gateway))
 		} else if len(former) > 0 {
-			out = append(out, fmt.Sprintf("! %s keeps %s, but a strap belongs to one gateway: %s records it only if it is assigned there", l.patient, l.patch, l.gateway))
+			out = append(out, fmt.Sprintf("! %s keeps %s, but a patch belongs to one gateway: %s records it only if it is assigned there", l.patient, l.patch, l.gateway))
 		}
 	}
 	for _, patient := range without(patientIDs(next), patientIDs(now)) {
 		if n, isLabel := numbered.FromLabel(patient); isLabel {
-			out = append(out, fmt.Sprintf("! the pseudonym %s is the label of a stock strap: the wearer of %s is recorded under it", patient, n))
+			out = append(out, fmt.Sprintf("! the pseudonym %s is the label of a numbered patch: the wearer of %s is recorded under it", patient, n))
 		}
 	}
 	return out
 }
 
-func noPatchWarning(patient string) string { return "! " + patient + " is left without a strap" }
+func noPatchWarning(patient string) string { return "! " + patient + " is left without a patch" }
 
 func hasLoan(c *config.Cluster, patient string) bool { return len(numbered.LentTo(c, patient)) > 0 }
 

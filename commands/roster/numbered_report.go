@@ -18,7 +18,7 @@ const (
 	confirmTimeout = 90 * time.Second
 )
 
-const chooseAnotherPatch = "check the number on the strap; statnet status --patches lists the free ones"
+const chooseAnotherPatch = "check the number on the patch; statnet status --patches lists the free ones"
 
 // BusyPatchError is the cause of a refused loan that staff can resolve themselves. One of its last three fields is set.
 type BusyPatchError struct {
@@ -39,23 +39,23 @@ var ErrNeedsOperator = errors.New("the operator must act")
 func (l loan) check(reports *health.Patches, now time.Time) error {
 	own := slices.DeleteFunc(slices.Clone(reports.Patches), func(x health.Patch) bool { return x.Gateway != l.gateway })
 	if len(own) == 0 {
-		return l.refuse(cli.Unavailable, l.gateway+" has reported no strap: it is off, has just started, or has none", "statnet status")
+		return l.refuse(cli.Unavailable, l.gateway+" has reported no stock: it is off, has just started, or has none", "statnet status")
 	}
 	if slices.ContainsFunc(own, func(x health.Patch) bool { return !x.IsLive(now) }) {
-		return l.refuse(cli.Unavailable, l.gateway+" is off or has sent no current report, so it may still record that strap for another patient", "statnet status")
+		return l.refuse(cli.Unavailable, l.gateway+" is off or has sent no current report, so it may still record "+l.patch.Label()+" for another patient", "statnet status")
 	}
 	hers := stateOf(own, l.patient)
 	if hers.HasOwnEntry() {
-		return l.refuse(cli.Usage, fmt.Sprintf("%s has a patch of her own on %s, which a strap cannot override", l.patient, l.gateway),
+		return l.refuse(cli.Usage, fmt.Sprintf("%s has a patch of her own on %s, which a loan cannot override", l.patient, l.gateway),
 			fmt.Sprintf("on %s: sudo statnet patch remove %s; then try again", l.gateway, l.patient), ErrNeedsOperator)
 	}
 	holders := slices.DeleteFunc(slices.Clone(reports.Patches), func(x health.Patch) bool { return x.Number != l.patch })
 	switch {
 	case len(holders) > 1:
-		return l.refuse(cli.Usage, fmt.Sprintf("both %s and %s have a strap with that number", holders[0].Gateway, holders[1].Gateway),
-			"on one of them: sudo statnet patch remove "+l.patch.Label()+"; then assign that strap under a new number", ErrNeedsOperator)
+		return l.refuse(cli.Usage, fmt.Sprintf("both %s and %s have that number", holders[0].Gateway, holders[1].Gateway),
+			"on one of them: sudo statnet patch remove "+l.patch.Label()+"; then assign that patch under a new number", ErrNeedsOperator)
 	case len(holders) == 0:
-		return l.refuse(cli.Usage, l.gateway+" has no strap with that number", chooseAnotherPatch)
+		return l.refuse(cli.Usage, l.gateway+" has no "+l.patch.Label(), chooseAnotherPatch)
 	case holders[0].Gateway != l.gateway:
 		return l.refuse(cli.Usage, fmt.Sprintf("it belongs to %s, not to %s", holders[0].Gateway, l.gateway), chooseAnotherPatch,
 			&BusyPatchError{Number: l.patch, Gateway: holders[0].Gateway})
@@ -63,7 +63,7 @@ func (l loan) check(reports *health.Patches, now time.Time) error {
 		return l.refuse(cli.Unavailable, fmt.Sprintf("%s still records it for %s", l.gateway, holders[0].Patient), "try again in a minute",
 			&BusyPatchError{Number: l.patch, JustReturned: true})
 	case holders[0].MadeUp && wearsRealPatch(hers):
-		return l.refuse(cli.Usage, "it is synthetic, and "+l.patient+" wears a real strap", chooseAnotherPatch)
+		return l.refuse(cli.Usage, "it is synthetic, and "+l.patient+" wears a real one", chooseAnotherPatch)
 	}
 	return nil
 }

@@ -90,7 +90,7 @@ func admitWith(patient, gateway string, n numbered.Patch) amendment {
 
 func aboutPatches(lines []string) (out []string) {
 	for _, line := range lines {
-		if strings.Contains(line, "strap") {
+		if strings.Contains(line, "strap-") || strings.Contains(line, " a patch") {
 			out = append(out, line)
 		}
 	}
@@ -102,9 +102,9 @@ var oneOfficer = fsmtest.Options{Approvals: 1}
 func TestAPatchFollowsAPatientsStay(t *testing.T) {
 	h := newPatchHome(t, oneOfficer, treating)
 	out := h.mustRun(withECG(admitWith("p-0010", "gw-1", 1), "p-0010", ids("dr-a")))
-	wantLines(t, out.Changes[:3], "+ patient p-0010 is admitted to gateway/gw-1", "+ p-0010 wears strap 1", "~ cohort ward-a gains p-0010, and then has 7 patients")
+	wantLines(t, out.Changes[:3], "+ patient p-0010 is admitted to gateway/gw-1", "+ p-0010 wears strap-1", "~ cohort ward-a gains p-0010, and then has 7 patients")
 	wantLines(t, linesWith("+ dr-a may", out.Changes), "+ dr-a may see the ECG of p-0010")
-	wantLines(t, out.Next, "gw-1 has confirmed the loan: put strap 1 on p-0010")
+	wantLines(t, out.Next, "gw-1 has confirmed the loan: put strap-1 on p-0010")
 	must.Equal(t, patientsOf(h.State.Cluster(), ledgerTime(h.State)).Patients[6],
 		Patient{ID: "p-0010", Gateway: "gw-1", Cohorts: ids("ward-a"), Doctors: ids("dr-a"), Numbers: []numbered.Patch{1}})
 
@@ -113,16 +113,16 @@ func TestAPatchFollowsAPatientsStay(t *testing.T) {
 	wantLines(t, again.Next, out.Next...)
 
 	out = h.mustRun(admitWith("p-0010", "gw-1", 2))
-	wantLines(t, aboutPatches(out.Changes), "- p-0010 returns strap 1", "+ p-0010 wears strap 2")
-	wantLines(t, out.Next, "take strap 1 off p-0010", "gw-1 has confirmed the loan: put strap 2 on p-0010")
+	wantLines(t, aboutPatches(out.Changes), "- p-0010 returns strap-1", "+ p-0010 wears strap-2")
+	wantLines(t, out.Next, "take strap-1 off p-0010", "gw-1 has confirmed the loan: put strap-2 on p-0010")
 
 	out = h.mustRun(withPatch(movePatient("p-0010", "gw-2"), "p-0010", 4))
-	wantLines(t, aboutPatches(out.Changes), "- p-0010 returns strap 2", "+ p-0010 wears strap 4")
+	wantLines(t, aboutPatches(out.Changes), "- p-0010 returns strap-2", "+ p-0010 wears strap-4")
 	wantLines(t, linesWith("! after the move", out.Changes))
 
 	out = h.mustRun(movePatient("p-0010", "gw-1"))
-	wantLines(t, aboutPatches(out.Changes), "- p-0010 returns strap 4", "! p-0010 is left without a strap")
-	wantLines(t, aboutPatches(out.Next), "take strap 4 off p-0010", "to lend p-0010 a strap: sudo statnet patient admit p-0010 --gateway gw-1 --strap NUMBER")
+	wantLines(t, aboutPatches(out.Changes), "- p-0010 returns strap-4", "! p-0010 is left without a patch")
+	wantLines(t, aboutPatches(out.Next), "take strap-4 off p-0010", "to lend p-0010 a patch: sudo statnet patient admit p-0010 --gateway gw-1 --strap NUMBER")
 }
 
 func TestThePreviewNamesECGThroughAnExistingRule(t *testing.T) {
@@ -136,7 +136,7 @@ func TestReturningAPatchNeedsNoReport(t *testing.T) {
 			h := newPatchHome(t, oneOfficer, treating)
 			h.mustRun(admitWith("p-0010", "gw-1", 1))
 			h.nAsked = 0
-			wantLines(t, linesWith("- p-0010 returns", h.mustRun(a).Changes), "- p-0010 returns strap 1")
+			wantLines(t, linesWith("- p-0010 returns", h.mustRun(a).Changes), "- p-0010 returns strap-1")
 			must.Equal(t, h.nAsked, 0)
 			must.Equal(t, numbered.Loans(h.State.Cluster()), nil)
 		})
@@ -159,25 +159,25 @@ func TestALoanIsRefusedWithItsCause(t *testing.T) {
 		code  cli.Code
 		want  string
 	}{
-		"no report":       {func(r reports) reports { return r[3:] }, cli.Unavailable, "gw-1 has reported no strap"},
-		"an old report":   {first(func(x *health.Patch) { x.At = x.At.Add(-6 * time.Minute) }), cli.Unavailable, "may still record that strap"},
-		"offline":         {first(func(x *health.Patch) { x.State = "unknown: gw-1 does not run" }), cli.Unavailable, "may still record that strap"},
+		"no report":       {func(r reports) reports { return r[3:] }, cli.Unavailable, "gw-1 has reported no stock"},
+		"an old report":   {first(func(x *health.Patch) { x.At = x.At.Add(-6 * time.Minute) }), cli.Unavailable, "may still record strap-1"},
+		"offline":         {first(func(x *health.Patch) { x.State = "unknown: gw-1 does not run" }), cli.Unavailable, "may still record strap-1"},
 		"a former wearer": {first(func(x *health.Patch) { x.Patient = "p-0099" }), cli.Unavailable, "gw-1 still records it for p-0099"},
-		"not in stock":    {func(r reports) reports { return r[1:] }, cli.Usage, "gw-1 has no strap with that number"},
+		"not in stock":    {func(r reports) reports { return r[1:] }, cli.Usage, "gw-1 has no strap-1"},
 		"elsewhere":       {first(func(x *health.Patch) { x.Gateway = "gw-2" }), cli.Usage, "it belongs to gw-2, not to gw-1"},
 		"numbered twice":  {func(r reports) reports { r[3].Number = 1; return r }, cli.Usage, "both gw-1 and gw-2 have"},
 		"her own entry":   {plus(health.PatchState{Patient: "p-0001", Patch: "patch-1", State: "connected"}), cli.Usage, "on gw-1: sudo statnet patch remove p-0001"},
 		"synthetic": {func(r reports) reports { r[0].MadeUp, r[1].Patient = true, "p-0001"; return r },
-			cli.Usage, "it is synthetic, and p-0001 wears a real strap"},
+			cli.Usage, "it is synthetic, and p-0001 wears a real one"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newPatchHome(t, oneOfficer, treating)
 			h.alter = tt.alter
 			size := h.State.Size()
 			_, err := h.run(admitWith("p-0001", "gw-1", 1))
-			wantReport(t, err, tt.code, "strap 1 cannot be lent", tt.want)
+			wantReport(t, err, tt.code, "strap-1 cannot be lent", tt.want)
 			_, err = h.desk.Preview(t.Context(), Request{Action: ChangePatch, Patient: "p-0001", Patch: 1})
-			wantReport(t, err, tt.code, "strap 1 cannot be lent", tt.want)
+			wantReport(t, err, tt.code, "strap-1 cannot be lent", tt.want)
 			must.Equal(t, errors.Is(err, ErrNeedsOperator), name == "numbered twice" || name == "her own entry")
 			must.Equal(t, h.State.Size(), size)
 		})
@@ -193,8 +193,8 @@ func TestAnUnconfirmedLoanIsNotCalledDone(t *testing.T) {
 			return append(r, health.Patch{Gateway: "gw-1", At: reported, Patient: "p-0010", State: health.NoPatchState, Withheld: "it is catching up"})
 		}
 		out, err := h.run(admitWith("p-0010", "gw-1", 1))
-		wantReport(t, err, cli.Unavailable, "do NOT put strap 1 on p-0010 yet", "it is catching up")
-		wantLines(t, out.Next, "put strap 1 on p-0010 only once gw-1 confirms the loan: statnet status --patches")
+		wantReport(t, err, cli.Unavailable, "do NOT put strap-1 on p-0010 yet", "it is catching up")
+		wantLines(t, out.Next, "put strap-1 on p-0010 only once gw-1 confirms the loan: statnet status --patches")
 	})
 }
 
@@ -203,8 +203,8 @@ func TestALoanIsNoCohort(t *testing.T) {
 	h.mustRun(admitWith("p-0010", "gw-1", 1))
 	for a, want := range map[*amendment]string{
 		ptr(admitWith("p-0011", "gw-1", 1)):                                     "it is lent to p-0010",
-		ptr(admitPatient("p-0011", "gw-1", ids("strap-1"), nil)):                "is the label of a strap",
-		ptr(admitPatient("strap-1", "gw-1", nil, nil)):                          "is the label of strap 1, which is lent",
+		ptr(admitPatient("p-0011", "gw-1", ids("strap-1"), nil)):                "is the label of a patch",
+		ptr(admitPatient("strap-1", "gw-1", nil, nil)):                          "is the label of strap-1, which is lent",
 		ptr(grantRights(grant{Querier: "dr-b", Cohorts: ids("strap-1")}, true)): "is not a cohort of the policy, which has: ward-a room-1\n",
 	} {
 		_, err := h.run(*a)
@@ -233,16 +233,16 @@ func TestAnEditedDocumentNamesEachPatchWhoseWearerChanges(t *testing.T) {
 		change func(*config.Cluster)
 		want   []string
 	}{
-		"a handover": {lend("strap-1", "p-0002"), []string{"- p-0001 returns strap 1", "+ p-0002 wears strap 1", "! p-0001 is left without a strap",
-			"! strap 1 passes straight from p-0001 to p-0002: nobody may wear it from before the signature until gw-1 reports the change"}},
-		"two wearers": {lend("strap-1", "p-0001", "p-0002"), []string{"~ strap 1 is lent to p-0001 and p-0002, and records NOBODY: the policy lends strap 1 to more than one patient"}},
-		"two straps": {lend("strap-2", "p-0001"), []string{"~ strap 1 is lent to p-0001, and records NOBODY: the policy lends this patient strap 1 and strap 2",
-			"~ strap 2 is lent to p-0001, and records NOBODY: the policy lends this patient strap 1 and strap 2"}},
-		"a grant of the loan": {func(c *config.Cluster) { c.Policy[0].Cohorts = ids("ward-a strap-1") }, []string{"- p-0001 returns strap 1", "+ cohort strap-1: 1 patient: p-0001",
-			"~ dr-a, rule 1: cohorts gains strap-1", "! queries of dr-a about cohort strap-1 are refused: it has 1 patient, and min_cohort is 3", "! p-0001 is left without a strap"}},
+		"a handover": {lend("strap-1", "p-0002"), []string{"- p-0001 returns strap-1", "+ p-0002 wears strap-1", "! p-0001 is left without a patch",
+			"! strap-1 passes straight from p-0001 to p-0002: nobody may wear it from before the signature until gw-1 reports the change"}},
+		"two wearers": {lend("strap-1", "p-0001", "p-0002"), []string{"~ strap-1 is lent to p-0001 and p-0002, and records NOBODY: the policy lends strap-1 to more than one patient"}},
+		"two patches": {lend("strap-2", "p-0001"), []string{"~ strap-1 is lent to p-0001, and records NOBODY: the policy lends this patient strap-1 and strap-2",
+			"~ strap-2 is lent to p-0001, and records NOBODY: the policy lends this patient strap-1 and strap-2"}},
+		"a grant of the loan": {func(c *config.Cluster) { c.Policy[0].Cohorts = ids("ward-a strap-1") }, []string{"- p-0001 returns strap-1", "+ cohort strap-1: 1 patient: p-0001",
+			"~ dr-a, rule 1: cohorts gains strap-1", "! queries of dr-a about cohort strap-1 are refused: it has 1 patient, and min_cohort is 3", "! p-0001 is left without a patch"}},
 		"a move that keeps it": {func(c *config.Cluster) {
 			c.Gateways[0].Patients, c.Gateways[1].Patients = ids("p-0002"), append(c.Gateways[1].Patients, "p-0001")
-		}, []string{"! p-0001 keeps strap 1, but a strap belongs to one gateway: gw-2 records it only if it is assigned there"}},
+		}, []string{"! p-0001 keeps strap-1, but a patch belongs to one gateway: gw-2 records it only if it is assigned there"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newPatchHome(t, oneOfficer, treating)
@@ -259,7 +259,7 @@ func TestADischargeNeverSettlesWhoWearsASharedPatch(t *testing.T) {
 		c.Cohorts = append(c.Cohorts, config.Cohort{ID: "strap-1", Patients: ids("p-0001 p-0002")})
 	})
 	out := h.mustRun(dischargePatient("p-0001", 0))
-	wantLines(t, aboutPatches(out.Changes), "- p-0001 returns strap 1", "- p-0002 returns strap 1", "! p-0002 is left without a strap")
+	wantLines(t, aboutPatches(out.Changes), "- p-0001 returns strap-1", "- p-0002 returns strap-1", "! p-0002 is left without a patch")
 }
 
 func TestTheFlagPatchTakesOneNumber(t *testing.T) {

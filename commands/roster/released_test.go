@@ -61,7 +61,7 @@ func TestAReleasedDesksProposalIsCompleted(t *testing.T) {
 	must.Equal(t, shown.Patient, "p-0003")
 	must.Equal(t, shown.Signed, []string{"officer/dpo-1"})
 	must.Equal(t, shown.Needed, 2)
-	must.Equal(t, shown.Lines[:2], []string{"+ patient p-0003 is admitted to gateway/gw-1", "+ p-0003 wears strap 8"})
+	must.Equal(t, shown.Lines[:2], []string{"+ patient p-0003 is admitted to gateway/gw-1", "+ p-0003 wears strap-8"})
 
 	officer, err := pki.LoadRecordKey(filepath.Join(dir, "officers/dpo-2.key"), "officer/dpo-2")
 	must.OK(t, err)

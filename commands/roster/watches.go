@@ -58,7 +58,7 @@ func watchWarnings(next *config.Cluster, patient string) (out []string) {
 		out = append(out, fmt.Sprintf("! no notice is sent about %s by %s; name her in the patients of its rule", patient, id))
 	}
 	if len(common(watches, readers)) > 0 && !IsWatched(next, patient) {
-		out = append(out, fmt.Sprintf("! no notice is sent about %s, because the watch needs course with a grain of 5m, and a budget of %d in every rule about her",
+		out = append(out, fmt.Sprintf("! no notice is sent about %s, because the watch needs trend with a grain of 5m, and a budget of %d in every rule about her",
 			patient, config.LeastWatchBudget))
 	}
 	if len(readers) > 0 && includes(watches, readers) {

@@ -23,7 +23,7 @@ For an operator it is also 7 while a gateway's real recordings have no current c
 another machine, unless the whole cluster runs on one computer.
 
 The last lines say how many patients are recorded, and who is not. Patients do not
-change the exit code. The lines before them name the worn and the free stock straps.
+change the exit code. The lines before them name the worn and the free numbered patches.
 
 With --patches, shows the state of each patch instead. An operator sees all
 patches; a querier sees those of the patients that the policy names to it.`,

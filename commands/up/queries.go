@@ -86,7 +86,7 @@ func lastDayQuery(rules []config.Rule) (query, bool) {
 // command returns the arguments of the query for a querier with these rules. It omits a subject
 // that is the only one they grant.
 func (q query) command(rules []config.Rule) string {
-	text := "query --stat " + string(q.spec.Statistic)
+	text := "query --stat " + config.Word(q.spec.Statistic)
 	if q.spec.Signal != stat.RR {
 		text += " --signal " + string(q.spec.Signal)
 	}

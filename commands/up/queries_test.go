@@ -96,12 +96,12 @@ func TestThePrintedQueriesCoverEveryRecording(t *testing.T) {
 	}{
 		"research": {2, rules(researchRule), "", []string{"res: variance --cohort all"}},
 		"a doctor": {50, rules(clinicalRule), "", []string{
-			"dr: course --from 12:25 --to 12:40", "dr: variance --from 12:00 --to 12:40"}},
+			"dr: trend --from 12:25 --to 12:40", "dr: variance --from 12:00 --to 12:40"}},
 		"a grain that does not divide an hour": {50, rules(withGrain(clinicalRule, "90m")), "", []string{"dr: variance --from 09:00 --to 12:00"}},
 		"a start within the open hour": {50, rules(withGrain(clinicalRule, "1h")), startsAt + "2026-11-20T12:10:00Z", []string{
 			"Until 13:05, a query of dr lacks the newest heartbeats, because its window has not ended.", "dr: variance --from 11:00 --to 13:00"}},
 		"a live patch": {50, rules(clinicalRule), "kind: synth, live: true", []string{
-			"dr: course --patient a,b,c,d,e,f,g,h,i,j,k --from 12:25 --to 12:40", "dr: variance --from 12:00"}},
+			"dr: trend --patient a,b,c,d,e,f,g,h,i,j,k --from 12:25 --to 12:40", "dr: variance --from 12:00"}},
 		"research with a live patch": {50, rules(researchRule), "kind: synth, live: true", []string{"res: variance --cohort all"}},
 		"too long for a trend": {10, rules(clinicalRule), startsAt + "2026-11-13T11:55:00Z", []string{
 			"dr: variance --from 2026-11-13T11:00 --to 12:00"}},
@@ -128,7 +128,7 @@ func TestALaterStartPrintsQueriesOfTheSameRecordings(t *testing.T) {
 	testkit.At(t, pastNoon(50), func(t *testing.T) {
 		o := createStudy(t, "["+clinicalRule+"]", "")
 		must.OK(t, os.Remove(filepath.Join(filepath.Dir(o.file), "l.txt")))
-		want := []string{"dr: course --from 12:25 --to 12:40", "dr: variance --from 12:00 --to 13:00"}
+		want := []string{"dr: trend --from 12:25 --to 12:40", "dr: variance --from 12:00 --to 13:00"}
 		time.Sleep(89 * day)
 		must.Equal(t, printed(t, o, time.Now()), want)
 		time.Sleep(day)
@@ -197,7 +197,7 @@ func TestADoctorsWindowInAStudyFollowsTheReports(t *testing.T) {
 		}
 		o := createStudy(t, "["+clinicalRule+", "+researchRule+"]", "kind: rr, file: l.txt, start: 2019-01-01T09:00:00Z")
 		must.Equal(t, printed(t, o, time.Now(), reports...),
-			[]string{"res: variance --cohort all", "dr: course --from 09:00 --to 09:10", "dr: variance --from 09:00 --to 10:00"})
+			[]string{"res: variance --cohort all", "dr: trend --from 09:00 --to 09:10", "dr: variance --from 09:00 --to 10:00"})
 	})
 }
 

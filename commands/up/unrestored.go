@@ -16,10 +16,10 @@ import (
 // roster of cluster.yaml, and now that of the restored ledger.
 func (w *ward) unrestoredText(o options, created, now *config.Cluster) string {
 	operator := w.Operators[0].ID
-	notices := "This computer sends no notices of silent straps. Put the watch's URL files back, and start it: statnet notify" +
+	notices := "This computer sends no notices of silent patches. Put the watch's URL files back, and start it: statnet notify" +
 		configFlag(filepath.Join(o.dir, nodeconfig.OperatorLink, provision.NodeFile))
 	if o.services {
-		notices = "On a new computer the service that sends notices of silent straps is disabled. Put its URL files and /etc/default/statnet-notify back, then: " +
+		notices = "On a new computer the service that sends notices of silent patches is disabled. Put its URL files and /etc/default/statnet-notify back, then: " +
 			"sudo systemctl enable --now " + nodeconfig.Service{Command: "notify", ID: operator}.WardUnit()
 	}
 	lines := []string{"The restore has not brought back everything:", notices}

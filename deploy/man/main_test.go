@@ -30,7 +30,7 @@ func TestAnExampleKeepsItsLayout(t *testing.T) {
 func TestATableUnderASentenceKeepsItsLayout(t *testing.T) {
 	dir := t.TempDir()
 	must.OK(t, write(dir, commands.Root()))
-	for command, start := range map[string]string{"query": "course ", "config": "version ", "demo": "gw-1, "} {
+	for command, start := range map[string]string{"query": "trend ", "config": "version ", "demo": "gw-1, "} {
 		t.Run(command, func(t *testing.T) {
 			must.Contains(t, readPage(t, dir, command), ".EX\n"+start)
 		})

@@ -139,7 +139,7 @@ func TestQueryIsHandedOn(t *testing.T) {
 		{flags{stat: "quantile", sig: "hr", quantile: "0.9", patient: "p-0001", receipt: "/tmp/r.tar"}, cli.JSON, "stat",
 			"--stat quantile --signal hr --output json --quantile 0.9 --patient p-0001 --receipt /tmp/r.tar"},
 		{flags{stat: "mean", sig: "rr"}, cli.Table, "", "--stat mean --signal rr --output table"},
-		{flags{stat: "variance", sig: "rr", dashboard: true}, cli.Table, "", "--stat course --signal rr --output table --ecg"},
+		{flags{stat: "variance", sig: "rr", dashboard: true}, cli.Table, "", "--stat trend --signal rr --output table --ecg"},
 		{flags{stat: "mean", sig: "rr", dashboard: true}, cli.Table, "stat", "--stat mean --signal rr --output table"},
 		{flags{stat: "variance", sig: "hr", dashboard: true}, cli.Table, "signal", "--stat variance --signal hr --output table"},
 	} {

@@ -41,7 +41,7 @@ const (
 // The queries of the tour.
 var (
 	varianceQuery = []string{"query", "--stat", "variance", "--window", "24h"}
-	patientQuery  = []string{"query", "--stat", "course", "--patient", tourPatient, "--window", "24h", "--ecg"}
+	patientQuery  = []string{"query", "--stat", "trend", "--patient", tourPatient, "--window", "24h", "--ecg"}
 )
 
 // tourPlan returns the tour's cluster. One patient has a run of ventricular

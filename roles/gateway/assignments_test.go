@@ -172,9 +172,9 @@ func TestAStartThatFetchesDepositsKeepsChangesThatTheyLack(t *testing.T) {
 func TestChangesDuringARestoreOutrankTheDeposits(t *testing.T) {
 	for name, c := range map[string]struct{ edited, want []config.Patch }{
 		"none":                     {beforeSwap, afterSwap},
-		"a strap is taken off":     {nil, afterSwap[1:]},
+		"a patch is taken off":     {nil, afterSwap[1:]},
 		"a patient gets another":   {[]config.Patch{patchEntry("patch-1", "p-0001", "c")}, []config.Patch{afterSwap[1], patchEntry("patch-1", "p-0001", "c")}},
-		"a strap has a new wearer": {append(beforeSwap[:1:1], patchEntry("patch-2", "p-0003", "B")), []config.Patch{afterSwap[1], patchEntry("patch-3", "p-0003", "B")}},
+		"a patch has a new wearer": {append(beforeSwap[:1:1], patchEntry("patch-2", "p-0003", "B")), []config.Patch{afterSwap[1], patchEntry("patch-3", "p-0003", "B")}},
 	} {
 		t.Run(name, func(t *testing.T) { must.Equal(t, rebasePatches(beforeSwap, c.edited, afterSwap), c.want) })
 	}

@@ -168,7 +168,7 @@ func (g *Gateway) changeLending(ctx context.Context, change func(*lending)) erro
 			continue
 		}
 		if isSynthetic(next.entry) {
-			g.Config.Log.Warn("a synthetic strap is lent: its heartbeats are generated, not recorded", "patch", next.entry.ID)
+			g.Config.Log.Warn("a synthetic patch is lent: its heartbeats are generated, not recorded", "patch", next.entry.ID)
 		}
 		next.since = g.reportTime()
 		l.loans[patient] = next
@@ -214,7 +214,7 @@ func (g *Gateway) whyNotBegin(patient string, next loan) string {
 func (g *Gateway) logWithheld(withheld map[string]string) {
 	for patient, why := range withheld {
 		if why != withheldBehind && why != g.lending.withheld[patient] {
-			g.Config.Log.Warn("a lent strap is not recorded", "patient", g.memberOf(patient).logName(), "why", why)
+			g.Config.Log.Warn("a lent patch is not recorded", "patient", g.memberOf(patient).logName(), "why", why)
 		}
 	}
 }

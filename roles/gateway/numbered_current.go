@@ -63,7 +63,7 @@ func (g *Gateway) confirmLoans(wanted map[string]loan, isCurrent bool) {
 	}
 	l.confirmed = confirmed
 	if err := g.Store.SetConfirmedLoans(confirmed); err != nil {
-		g.Config.Log.Warn("after a restart, a stock strap may wait until the gateway has caught up", "err", err)
+		g.Config.Log.Warn("after a restart, a numbered patch may wait until the gateway has caught up", "err", err)
 	}
 }
 
@@ -120,7 +120,7 @@ func (g *Gateway) setCaughtUp(size uint64) {
 		return
 	}
 	if err := g.Store.SetCaughtUp(size); err != nil {
-		g.Config.Log.Warn("after a restart, no stock strap is recorded until the verifiers answer", "err", err)
+		g.Config.Log.Warn("after a restart, no numbered patch is recorded until the verifiers answer", "err", err)
 	}
 }
 
@@ -158,7 +158,7 @@ func (g *Gateway) resumeLoans(ctx context.Context) error {
 	}
 	return g.changeLending(ctx, func(l *lending) {
 		if l.isStarting && l.caughtUp == 0 && len(l.stock) > 0 {
-			g.Config.Log.Warn("no stock strap is recorded until the verifiers answer", "why", withheldBehind)
+			g.Config.Log.Warn("no numbered patch is recorded until the verifiers answer", "why", withheldBehind)
 		}
 		l.isStarting = false
 	})

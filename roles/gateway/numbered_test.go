@@ -162,11 +162,11 @@ func TestADoubtfulLoanRecordsNobody(t *testing.T) {
 		loans map[numbered.Patch][]string
 		cause string
 	}{
-		"two wearers":              {map[numbered.Patch][]string{1: {anna, berta}}, "the policy lends strap 1 to more than one patient"},
-		"two straps":               {map[numbered.Patch][]string{1: {anna}, 2: {anna}}, "the policy lends this patient strap 1 and strap 2"},
-		"another gateway's strap":  {map[numbered.Patch][]string{5: {anna}}, "strap 5 is not in this gateway's stock"},
-		"a file":                   {map[numbered.Patch][]string{9: {anna}}, "strap 9 is a file, which is never lent"},
-		"a synthetic after a real": {map[numbered.Patch][]string{10: {anna}}, "strap 10 is synthetic, and would delete this patient's real recordings"},
+		"two wearers":              {map[numbered.Patch][]string{1: {anna, berta}}, "the policy lends strap-1 to more than one patient"},
+		"two patches":              {map[numbered.Patch][]string{1: {anna}, 2: {anna}}, "the policy lends this patient strap-1 and strap-2"},
+		"another gateway's patch":  {map[numbered.Patch][]string{5: {anna}}, "strap-5 is not in this gateway's stock"},
+		"a file":                   {map[numbered.Patch][]string{9: {anna}}, "strap-9 is a file, which is never lent"},
+		"a synthetic after a real": {map[numbered.Patch][]string{10: {anna}}, "strap-10 is synthetic, and would delete this patient's real recordings"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
@@ -240,7 +240,7 @@ func TestSyntheticPatchesBringNoPast(t *testing.T) {
 		lent := w.now()
 		w.fit(anna, berta)
 		g.expectRecorded(anna, berta)
-		must.Equal(t, g.logs.Count("a synthetic strap is lent"), 2)
+		must.Equal(t, g.logs.Count("a synthetic patch is lent"), 2)
 		before := g.beats(anna)
 		w.fit(berta, anna)
 		g.expectRecorded(anna, berta)
@@ -283,7 +283,7 @@ func TestAPatchOfAnOutdatedListIsNotLent(t *testing.T) {
 		g.assigned.mu.Unlock()
 		w.fit(anna, berta)
 		g.expectRecorded(berta)
-		g.expectWithheld(anna, "strap 1"+withheldReplaced)
+		g.expectWithheld(anna, "strap-1"+withheldReplaced)
 	})
 }
 
@@ -328,7 +328,7 @@ func TestNoPatchIsLentByAnOldPolicy(t *testing.T) {
 				g.start()
 				pass(catchUpGrace)
 				g.expectRecorded()
-				must.Equal(t, g.logs.Count("no stock strap is recorded until the verifiers answer"), 1)
+				must.Equal(t, g.logs.Count("no numbered patch is recorded until the verifiers answer"), 1)
 
 				g.isOffline.Store(false)
 				pass(replaying + 2*5*time.Minute) // a restore closes the present epoch

@@ -211,7 +211,7 @@ func (c Choice) Describe(source string, now time.Time) string {
 // adviseOnWearers says which entries of a restored list the operator must check.
 func adviseOnWearers(patches []config.Patch) string {
 	const correct = "has changed its wearer since, correct that before the start: sudo statnet patch assign PATIENT ADDRESS --reassign\n"
-	const stock = "Stock straps need no correction, because the policy says who wears them.\n"
+	const stock = "Numbered patches need no correction, because the policy says who wears them.\n"
 	own := slices.DeleteFunc(slices.Clone(patches), func(p config.Patch) bool {
 		_, isLabel := numbered.FromLabel(p.Patient)
 		return isLabel

@@ -24,7 +24,7 @@ var accidents = []struct {
 	name   string
 	happen func(w *accidentWard)
 }{
-	{"a swapped strap", (*accidentWard).swapPatches},
+	{"a swapped patch", (*accidentWard).swapPatches},
 	{"a damaged heartbeat", func(w *accidentWard) { w.damage("beats") }},
 	{"a damaged end", func(w *accidentWard) { w.damage("closed") }},
 	{"an empty deposit", func(w *accidentWard) { w.alterDeposit(func([]byte) []byte { return nil }) }},

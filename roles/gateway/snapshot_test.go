@@ -111,7 +111,7 @@ func TestARestoreLeavesTheEpochsOfALaterFileOpen(t *testing.T) {
 		isOpen     bool
 	}{
 		"her file":                    {file, patch, true, true},
-		"her strap":                   {patch, file, true, false},
+		"her patch":                   {patch, file, true, false},
 		"no entry beside only files":  {file, file, false, true},
 		"no entry beside other kinds": {file, patch, false, false},
 	} {

@@ -34,5 +34,5 @@ func (g *Gateway) markStuck(err error) {
 	}
 	g.Config.Log.Error("this gateway refuses a cosigned record: it answers no query, and status --patches shows whom it still records",
 		"why", "either the verifiers run a build with other rules, or a quorum of them is dishonest",
-		"next", "install the verifiers' build, and lend none of this gateway's straps until then; if it has that build, keep ledger.db and tell the operator", "err", err)
+		"next", "install the verifiers' build, and lend none of this gateway's patches until then; if it has that build, keep ledger.db and tell the operator", "err", err)
 }

@@ -70,7 +70,7 @@ func TestAPooledResultNamesTheQueryOfItsTrends(t *testing.T) {
 			a := r.mustRun(t, ask)
 			commands := func(from time.Time) (all []string) {
 				for _, patients := range tt.want {
-					all = append(all, "statnet query --stat course"+patients+" --from "+from.UTC().Format(time.RFC3339)+" --to "+ask.To.UTC().Format(time.RFC3339))
+					all = append(all, "statnet query --stat trend"+patients+" --from "+from.UTC().Format(time.RFC3339)+" --to "+ask.To.UTC().Format(time.RFC3339))
 				}
 				return all
 			}

@@ -24,7 +24,7 @@ func (q *Querier) trendCommands(a *Result) (commands []string) {
 		if _, err := q.newDraft(ask, q.anyServer()); err != nil {
 			continue
 		}
-		command := "statnet query --stat course"
+		command := "statnet query --stat trend"
 		if isDefault := len(groups) == 1 && len(ask.Patients) == len(g.Patients); !isDefault {
 			command += " --patient " + strings.Join(ask.Patients, ",")
 		}

@@ -26,7 +26,7 @@ func (q *Querier) openTrends(ctx context.Context, r *registeredQuery, rcpt *rece
 		return result, err
 	}
 	if err := rcpt.AddTrend(checked, r.key.trend, sealed); err != nil {
-		return result, verificationError("courses", "query "+shortID(r.id), err)
+		return result, verificationError("trends", "query "+shortID(r.id), err)
 	}
 	cohorts := q.cohortsByPatient(checked.Query.Record.Window())
 	cut, ends := r.ask.cutFrom(checked.Query.Record), q.readFileEnds()
@@ -45,7 +45,7 @@ func (q *Querier) openTrends(ctx context.Context, r *registeredQuery, rcpt *rece
 	result = report.TrendResult(all)
 	wrong := failedTrends(all)
 	if len(wrong) > 0 && result.Patients.Count == 0 {
-		return result, verificationError("course of "+strings.Join(wrong, ", "), "query "+shortID(r.id), errors.New(strings.Join(checked.Warnings, "; ")))
+		return result, verificationError("trend of "+strings.Join(wrong, ", "), "query "+shortID(r.id), errors.New(strings.Join(checked.Warnings, "; ")))
 	}
 	return result, nil
 }
@@ -87,7 +87,7 @@ func (q *Querier) nameOtherPatients(o *report.Output, ask Request) {
 		if len(patients) == 0 {
 			continue
 		}
-		command := "statnet query --stat course"
+		command := "statnet query --stat trend"
 		if g.Spec.ECG {
 			command += " --ecg"
 		}

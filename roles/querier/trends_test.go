@@ -90,7 +90,7 @@ func TestAChangedStateIsSeen(t *testing.T) {
 	}
 	q.Ledger = m.Follower(t)
 	_, err = q.Run(t.Context(), trendAsk(q, "p-0003"))
-	checkError(t, err, cli.VerificationFailed, "VERIFICATION FAILED: course of p-0003 by gw-2", "other states than it had committed to")
+	checkError(t, err, cli.VerificationFailed, "VERIFICATION FAILED: trend of p-0003 by gw-2", "other states than it had committed to")
 }
 
 // TestWhoseTrend checks that a trend must fit one rule, and that each refusal names the requests
@@ -104,7 +104,7 @@ func TestWhoseTrend(t *testing.T) {
 		words  []string
 	}{
 		{"of two rules", func(a *Request) { a.Patients = []string{"p-0001", "p-0006"} }, []string{"no single rule names all of these patients", "--patient p-0006"}},
-		{"of no rule", func(a *Request) { a.Patients = []string{"p-0001", "p-0002"} }, []string{"no rule lets dr-a see the course of p-0002"}},
+		{"of no rule", func(a *Request) { a.Patients = []string{"p-0001", "p-0002"} }, []string{"no rule lets dr-a see the trend of p-0002"}},
 		{"eight days", func(a *Request) { a.From = a.To.Add(-8 * 24 * time.Hour) }, []string{"at most 7 days"}},
 		{"long ago", func(a *Request) { a.From, a.To = a.From.AddDate(0, 0, -100), a.To.AddDate(0, 0, -100) }, []string{"older than 90 days is stored by the hour"}},
 	} {
@@ -121,10 +121,10 @@ func TestWhoseTrend(t *testing.T) {
 func TestNobodyIsNamed(t *testing.T) {
 	_, q := newFakeCluster(t)
 	_, err := q.resolvePatients(trendAsk(q))
-	checkError(t, err, cli.Refused, "no rule lets dr-a see the course of named patients", "policy grant dr-a --patient p-0001 --stat course --signal rr")
+	checkError(t, err, cli.Refused, "no rule lets dr-a see the trend of named patients", "policy grant dr-a --patient p-0001 --stat trend --signal rr")
 	q.Cluster.Policy = []config.Rule{{Querier: "dr-a", Statistics: []string{"mean"}, Signals: []string{"rr"}, Cohorts: []string{"ward-a"}}}
 	_, err = q.resolvePatients(trendAsk(q))
-	checkError(t, err, cli.Refused, "policy grant dr-a --patient PATIENT --stat course --signal rr")
+	checkError(t, err, cli.Refused, "policy grant dr-a --patient PATIENT --stat trend --signal rr")
 }
 
 // TestTrendRefusalNamesTheMissingRight checks that the advised grant covers the trend, for the
@@ -134,7 +134,7 @@ func TestTrendRefusalNamesTheMissingRight(t *testing.T) {
 		return config.Rule{Querier: "dr-a", Statistics: statistics, Signals: []string{signal}, Patients: []string{patient}, Purpose: "clinical"}
 	}
 	mean, trend, ecg := rule("p-0001", "rr", "mean"), rule("p-0002", "rr", "course"), rule("p-0003", "rr", "course", "ecg")
-	const addECG = "query without --ecg, or ask an operator to run: statnet policy grant dr-a --patient p-0002 --stat course,ecg --signal rr"
+	const addECG = "query without --ecg, or ask an operator to run: statnet policy grant dr-a --patient p-0002 --stat trend,ecg --signal rr"
 	for _, tt := range []struct {
 		name     string
 		policy   []config.Rule
@@ -144,11 +144,11 @@ func TestTrendRefusalNamesTheMissingRight(t *testing.T) {
 		{"the rule lacks ecg", []config.Rule{trend}, nil, addECG},
 		{"an earlier rule lacks both", []config.Rule{mean, trend}, nil, addECG},
 		{"only another patient's rule has ecg", []config.Rule{ecg, trend}, []string{"p-0002"}, addECG},
-		{"the patient's rule lacks both", []config.Rule{trend, mean}, []string{"p-0001"}, "policy grant dr-a --patient p-0001 --stat course,ecg --signal rr"},
-		{"the rule lacks course", []config.Rule{rule("p-0001", "rr", "ecg")}, nil, "policy grant dr-a --patient p-0001 --stat course,ecg --signal rr"},
-		{"the rule lacks rr", []config.Rule{rule("p-0001", "hr", "course", "ecg")}, nil, "policy grant dr-a --patient p-0001 --stat course,ecg --signal rr"},
-		{"no rule names the patient", []config.Rule{ecg}, []string{"p-0002"}, "policy grant dr-a --patient p-0002 --stat course,ecg --signal rr"},
-		{"no rule names any patient", []config.Rule{{Querier: "dr-a", Cohorts: []string{"ward-a"}}}, nil, "policy grant dr-a --patient PATIENT --stat course,ecg --signal rr"},
+		{"the patient's rule lacks both", []config.Rule{trend, mean}, []string{"p-0001"}, "policy grant dr-a --patient p-0001 --stat trend,ecg --signal rr"},
+		{"the rule lacks course", []config.Rule{rule("p-0001", "rr", "ecg")}, nil, "policy grant dr-a --patient p-0001 --stat trend,ecg --signal rr"},
+		{"the rule lacks rr", []config.Rule{rule("p-0001", "hr", "course", "ecg")}, nil, "policy grant dr-a --patient p-0001 --stat trend,ecg --signal rr"},
+		{"no rule names the patient", []config.Rule{ecg}, []string{"p-0002"}, "policy grant dr-a --patient p-0002 --stat trend,ecg --signal rr"},
+		{"no rule names any patient", []config.Rule{{Querier: "dr-a", Cohorts: []string{"ward-a"}}}, nil, "policy grant dr-a --patient PATIENT --stat trend,ecg --signal rr"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			_, q := newFakeCluster(t)
@@ -187,7 +187,7 @@ func TestATrendNamesThePatientsWhomItLeavesOut(t *testing.T) {
 	window := " --from " + o.Window.From.Format(time.RFC3339) + " --to " + o.Window.To.Format(time.RFC3339)
 	want := []string{"--ecg --patient p-0002", "--patient p-0005", "--patient p-0006"}
 	for i, flags := range want {
-		want[i] = "statnet query --stat course " + flags + window
+		want[i] = "statnet query --stat trend " + flags + window
 		next := trendAsk(q, flags[len(flags)-len("p-0000"):])
 		next.Spec.ECG, next.From, next.To = strings.Contains(flags, "--ecg"), o.Window.From, o.Window.To
 		p, err := q.newDraft(next, q.anyServer())

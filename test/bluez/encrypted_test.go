@@ -62,7 +62,7 @@ func (m *machine) scanAndPair(t *testing.T, s *strap) {
 	i := slices.IndexFunc(found, func(d device) bool { return d.Name == s.advertisedName() })
 	check(t, unless(i >= 0 && found[i].Address == s.advertisedAddress() && slices.Index(found[i].Profiles, "polar-pmd") == 0,
 		"the scan found %+v, want %s at %s with the profile polar-pmd", found, s.advertisedName(), s.advertisedAddress()))
-	check(t, unless(s.private == (found[i].Address != s.public.String()), "the strap advertises %s, want a private address: %t", found[i].Address, s.private))
+	check(t, unless(s.private == (found[i].Address != s.public.String()), "the patch advertises %s, want a private address: %t", found[i].Address, s.private))
 	m.pair(t, s)
 }
 
@@ -175,7 +175,7 @@ func (w *strapGateway) impersonate(t *testing.T, ignoresEncryption bool) {
 func wantRefused(t *testing.T, p patch, s *strap, from time.Time) {
 	t.Helper()
 	sent := s.frames.Load()
-	await(t, "the gateway has tried the strap", func() (err error) {
+	await(t, "the gateway has tried the patch", func() (err error) {
 		s.air.locked(func() {
 			err = unless(s.connections > len(s.links) || s.frames.Load() > sent+30, "it has made %d connections, of which %d are open", s.connections, len(s.links))
 		})
@@ -183,7 +183,7 @@ func wantRefused(t *testing.T, p patch, s *strap, from time.Time) {
 	})
 	first.awaitBeats(t) // the gateway has written to its store since then
 	p.stored(t).wantNothingSince(t, from)
-	check(t, unless(s.frames.Load() == sent, "the gateway has started the ECG of a strap without the key"))
+	check(t, unless(s.frames.Load() == sent, "the gateway has started the ECG of a patch without the key"))
 	status := p.awaitStatus(t, "needs pairing", needsPairing)
 	t.Logf("the gateway connected, stored no sample, and reports %q", status.State)
 }
@@ -201,11 +201,11 @@ func (w *strapGateway) leaveAndReturn(t *testing.T) {
 	w.private.stop()
 	w.private.start(t, systemBus)
 	after := w.private.advertisedAddress()
-	check(t, unless(after != before && after != w.private.public.String(), "the strap advertises %s after %s, want a new private address", after, before))
+	check(t, unless(after != before && after != w.private.public.String(), "the patch advertises %s after %s, want a new private address", after, before))
 	w.private.setOutOfRange(false)
 	gaps := first.awaitEncryptedBeats(t).gaps
 	check(t, unless(len(gaps) == 1, "the recording has the gaps %+v, want one", gaps))
-	t.Logf("the strap left as %s and returned as %s", before, after)
+	t.Logf("the patch left as %s and returned as %s", before, after)
 }
 
 // restart removes the adapter, so that the kernel forgets all keys, and starts everything in the

@@ -42,7 +42,7 @@ func TestUnpairedStrap(t *testing.T) {
 
 	_, err := execute("statnet", "patch", "test", "--address", guarded.public.String(), "--profile", "polar-pmd", "--time", "10s")
 	check(t, unless(err != nil && strings.Contains(err.Error(), "patch pair"), "patch test returned %v, want a failure that names patch pair", err))
-	check(t, unless(!m.hasKey(guarded), "patch test has paired with the strap"))
+	check(t, unless(!m.hasKey(guarded), "patch test has paired with the patch"))
 
 	installGateway(t, first.entry(open, ""))
 	shell(t, "systemctl start statnet-gateway")

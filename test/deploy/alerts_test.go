@@ -63,7 +63,7 @@ func TestAlertsWatchFiguresThatExist(t *testing.T) {
 func figures(t *testing.T) map[string]bool {
 	t.Helper()
 	var files []string
-	for _, folder := range []string{"roles/*", "roles/node/metrics"} {
+	for _, folder := range []string{"roles/*", "roles/operator/issuer", "roles/node/metrics"} {
 		found, err := filepath.Glob(folder + "/*.go")
 		if err != nil || len(found) == 0 {
 			t.Fatalf("%s: %d files, %v", folder, len(found), err)

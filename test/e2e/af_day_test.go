@@ -43,7 +43,7 @@ func followParoxysms(t *testing.T, proofs bool) {
 
 	receipt, page := filepath.Join(t.TempDir(), "receipt.tar"), filepath.Join(t.TempDir(), "report.html")
 	ask := func(to time.Time, args ...string) stat.PatientTrend {
-		a := c.Query(t, 0, "", slices.Concat(args, harness.Between(to.Add(-24*time.Hour), to), []string{"--stat", "course", "--ecg", "--patient", "p-0001", "--timeout", "3m"})...)
+		a := c.Query(t, 0, "", slices.Concat(args, harness.Between(to.Add(-24*time.Hour), to), []string{"--stat", "trend", "--ecg", "--patient", "p-0001", "--timeout", "3m"})...)
 		must.Equal(t, a.Verification.Status == "verified", proofs)
 		return harness.Decode[[]stat.PatientTrend](t, string(a.Value))[0]
 	}

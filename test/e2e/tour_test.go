@@ -22,7 +22,7 @@ func TestDemoTour(t *testing.T) {
 	const (
 		variance = `   Without irregular beats  variance [1-9].*\d ms²`
 		trace    = `   [\x{2800}-\x{28ff}]{75}`
-		patient  = `\$ statnet query --stat course --patient p-0003 --window 24h --ecg`
+		patient  = `\$ statnet query --stat trend --patient p-0003 --window 24h --ecg`
 	)
 	want := []string{
 		`Starting 3 gateways, 3 servers and 3 verifiers .*`,
@@ -42,7 +42,7 @@ func TestDemoTour(t *testing.T) {
 		trace, trace, trace,
 		``, `3\. .*`,
 		`   dr-b` + patient,
-		`   cause: no rule lets dr-b see the course of named patients`,
+		`   cause: no rule lets dr-b see the trend of named patients`,
 		`   .* the verifiers refuse it by rule P2\.`,
 		``, `4\. .*`,
 		`   dr-a\$ statnet query --stat variance --window 24h --receipt r\.tar --with-key`,

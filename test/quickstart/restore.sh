@@ -48,7 +48,7 @@ query() {
 # results prints what must not change: sums, and trends with their ECG, of the moved, the discharged and other patients.
 results() {
 	query .sums --stat variance "$window" --patient p-0001,p-0002,p-0003,p-0004,p-0006 &&
-		query .value --stat course --ecg "$window" --patient p-0001,p-0004,p-0006
+		query .value --stat trend --ecg "$window" --patient p-0001,p-0004,p-0006
 }
 
 # suppressed prints how many of five patients disclosure control would leave out, lest dr-b isolate the sixth.

@@ -44,9 +44,9 @@ lend_straps() {
 	await is_free home 7
 	await is_free home 12
 	on home "$(block 'Admit a patient' 1)" > "$base/said"
-	says 'gw-1 has confirmed the loan: put strap 7 on p-0006'
+	says 'gw-1 has confirmed the loan: put strap-7 on p-0006'
 	on home "$(block 'Move a patient' 1)" > "$base/said"
-	says 'gw-2 has confirmed the loan: put strap 12 on p-0006'
+	says 'gw-2 has confirmed the loan: put strap-12 on p-0006'
 	on home "$(block 'Discharge a patient' 1)" > /dev/null
 	await is_free home 7
 	await is_free home 12

@@ -156,7 +156,7 @@ var keepers = []struct {
 	{"github.com/spf13/viper", []string{"roles/node/nodeconfig/*.go"}, "its traps are handled in one place"},
 	{"github.com/goccy/go-yaml", []string{"config/*.go", "internal/cli/*.go", "roles/operator/provision/*.go", "commands/ecg/*.go"}, "configuration is read in one place; `statnet ecg` reads a developer's tuning file, which is none"},
 	{"github.com/go-ble/ble/...", []string{"ecg/ble/radio/*.go", "lab/radio/patch/*.go"}, "any device in range can crash it: it runs in the radio child, and in simulated patches"},
-	{"github.com/godbus/dbus/...", []string{"ecg/ble/bluez/*.go", "test/bluez/*.go", "test/bluez/*/*.go"}, "one package talks to bluetoothd; the tests' strap is a client of its own"},
+	{"github.com/godbus/dbus/...", []string{"ecg/ble/bluez/*.go", "test/bluez/*.go", "test/bluez/*/*.go"}, "one package talks to bluetoothd; the tests' patch is a client of its own"},
 	{"github.com/ldsec/lattigo/...", []string{"crypto/he/ring.go"}, "of a library that trusts its input only the ring is used, on polynomials that were checked"},
 	{"github.com/ldsec/lattigo/v2/bfv/...", nil, "it decrypts wrongly on 32-bit machines; tests compare with it on others"},
 	{"github.com/google/go-containerregistry/...", []string{"deploy/image/*.go"}, "it builds the release, and is no part of the program"},

@@ -54,7 +54,7 @@ func checkPrintedQuery(t *testing.T, query []string) {
 }
 
 func (w *homeWard) checkLastHour(t *testing.T) {
-	out, _ := harness.Succeeds(t, "query", "--stat", "course", "--window", "1h", "--ecg", "--config", w.File("dr-a"))
+	out, _ := harness.Succeeds(t, "query", "--stat", "trend", "--window", "1h", "--ecg", "--config", w.File("dr-a"))
 	for _, want := range []string{`(?m)^p-0002 +Pause`, `(?m)^p-0003 .*AF`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("the last hour lacks %q:\n%s", want, out)

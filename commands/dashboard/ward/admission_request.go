@@ -79,7 +79,7 @@ func (s *Pages) explainPreview(err error, gateway string, census health.Census) 
 	if !ok {
 		return &mistake{need: *explainRefusal(err)}
 	}
-	name := report.Capitalise(busy.Number.String())
+	name := report.Capitalise(busy.Number.ForStaff())
 	switch free := freeStrapsAt(census, gateway); {
 	case busy.Wearer != "":
 		return wrongAt("strap", name+" belongs to "+nameResident(busy.Wearer, s.residentNames().Of(busy.Wearer))+".",
@@ -158,7 +158,7 @@ func checkWorn(typed url.Values, lent []numbered.Patch) *mistake {
 	case len(lent) == 0:
 		return wrongAt("worn", "This resident has no numbered strap.", wrongRow)
 	case !slices.Contains(lent, n):
-		return wrongAt("worn", report.Capitalise(n.String())+" is not this resident’s strap.", wrongRow)
+		return wrongAt("worn", report.Capitalise(n.ForStaff())+" is not this resident’s strap.", wrongRow)
 	}
 	return nil
 }

@@ -133,7 +133,7 @@ func residentOf(id string, census health.Census, who names.Person, now time.Time
 
 // nextStep returns what the staff must do now about a present resident's strap, and its icon.
 func nextStep(x health.Patient, who names.Person, now time.Time) (icon string, step need) {
-	name, whom := x.Number.String(), nameResident(x.ID, who)
+	name, whom := x.Number.ForStaff(), nameResident(x.ID, who)
 	problem, hasObstacle := describeObstacle(x, whom, now)
 	switch {
 	case x.Condition == health.Unreported:

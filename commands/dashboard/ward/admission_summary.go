@@ -34,13 +34,13 @@ func summarise(c *roster.Change, who names.Person, room string) summary {
 	case roster.ChangePatch:
 		out.Heading, out.Verb = "Change the strap of "+whom+"?", "change the strap"
 		if c.Lent != numbered.None {
-			out.Facts = []string{"Nothing is recorded until the page tells you to put on " + c.Lent.String() + "."}
+			out.Facts = []string{"Nothing is recorded until the page tells you to put on " + c.Lent.ForStaff() + "."}
 		}
 	case roster.Move:
 		out.Heading, out.Verb = "Move "+whom+" to "+cmp.Or(nameRoom(room), "gateway "+c.Gateway)+"?", "move"
 		gets := "She moves to gateway " + c.Gateway + "."
 		if c.Lent != numbered.None {
-			gets = "She gets " + c.Lent.String() + ", at gateway " + c.Gateway + "."
+			gets = "She gets " + c.Lent.ForStaff() + ", at gateway " + c.Gateway + "."
 		}
 		out.Facts = []string{gets, "Her doctors stay the same.", "Up to five minutes after the move are missing from results and notices."}
 	case roster.Discharge:

@@ -13,6 +13,11 @@ import (
 
 var hasFlag = regexp.MustCompile(`(^|\s)--?[a-z]`).MatchString
 
+var label = regexp.MustCompile(`\bstrap-(\d+)\b`)
+
+// withStrapNames replaces the labels that commands print, such as strap-7, by the names that staff read: strap 7.
+func withStrapNames(clause string) string { return label.ReplaceAllString(clause, "strap $1") }
+
 // withoutFlags returns a warning without its advice on flags. The first clause is the warning itself.
 func withoutFlags(warning string) string {
 	clauses := strings.Split(warning, "; ")

@@ -65,7 +65,7 @@ func silenceOf(x health.Patient, now time.Time) time.Duration {
 // nameStrap names a resident's strap as a notice does: "gw-1 strap 7".
 func nameStrap(x health.Patient) string {
 	if x.Wears() != numbered.None {
-		return x.Gateway + " " + x.Wears().String()
+		return x.Gateway + " " + x.Wears().ForStaff()
 	}
 	return strings.TrimSpace(x.Gateway + " " + x.Patch.Patch)
 }

@@ -31,7 +31,7 @@ func isUnfinished(x health.Patient) bool {
 
 // describeObstacle returns the problem of a resident whom her loan keeps from being recorded, and reports whether she has one.
 func describeObstacle(x health.Patient, whom string, now time.Time) (need, bool) {
-	name, cause := x.Number.String(), asSentence(x.Cause)+" "
+	name, cause := x.Number.ForStaff(), asSentence(x.Cause)+" "
 	switch x.Obstacle {
 	case health.InDoubt:
 		return need{"It is unclear which strap records " + whom + ".", cause + "Take the strap off, and change it for a free one."}, true
@@ -53,7 +53,7 @@ func describeObstacle(x health.Patient, whom string, now time.Time) (need, bool)
 func adviseOnWait(x health.Patient) string {
 	advice := "Do not put a strap on yet."
 	if old := x.Patch.Number; old != numbered.None && old != x.Number {
-		advice += " Nobody may wear " + old.String() + ", which may still be recorded for " + x.ID + "."
+		advice += " Nobody may wear " + old.ForStaff() + ", which may still be recorded for " + x.ID + "."
 	}
 	return advice + " If this lasts for more than two minutes, check the gateway’s power and network."
 }
@@ -70,7 +70,7 @@ func (p *wardPage) addStock(census health.Census) {
 	}
 	for _, s := range census.Unavailable {
 		if g := p.card(s.Gateway); g != nil {
-			g.Unavailable = append(g.Unavailable, report.Capitalise(s.Number.String())+" is not free: "+s.Cause+".")
+			g.Unavailable = append(g.Unavailable, report.Capitalise(s.Number.ForStaff())+" is not free: "+withStrapNames(s.Cause)+".")
 		}
 	}
 }
@@ -97,7 +97,7 @@ func (p *wardPage) addResidentNeed(x health.Patient, who names.Person, now time.
 
 // describeOverride returns the problem of a resident whose own entry on the gateway wins over her loan.
 func describeOverride(x health.Patient, whom string) need {
-	return need{report.Capitalise(x.Number.String()) + " is not recorded for " + whom + ".",
+	return need{report.Capitalise(x.Number.ForStaff()) + " is not recorded for " + whom + ".",
 		"Gateway " + x.Gateway + " records " + x.Patch.Patch + " instead, which the operator has assigned. Check which of them the resident wears, and tell the operator."}
 }
 
@@ -109,7 +109,7 @@ func (p *wardPage) addLinked(n need, to link) {
 func joinStraps(all []numbered.Patch) string {
 	var each []string
 	for _, n := range all {
-		each = append(each, n.String())
+		each = append(each, n.ForStaff())
 	}
 	return strings.Join(each, " and ")
 }

@@ -55,7 +55,7 @@ func (r Roster) whyNotFree(x Patch, p *Patches, now time.Time) string {
 	case !x.IsFreePatch():
 		return x.Gateway + " may still record it for " + x.Patient
 	case twin >= 0:
-		return p.Patches[twin].Gateway + " has a strap with the same number"
+		return p.Patches[twin].Gateway + " has the same number"
 	case len(borrowers) > 0:
 		return "the policy lends it to " + strings.Join(borrowers, " and ") + ", but it records nobody"
 	case !numbered.IsLoan(r.cluster, n.Label()):
@@ -104,7 +104,7 @@ func (c Census) stockNotes() (lines []string) {
 	}
 	for _, x := range c.Judged {
 		if x.IsOverridden() {
-			lines = append(lines, fmt.Sprintf("%s: patient %s has the patch %s, which overrides %s; to use the strap, on that gateway: sudo statnet patch remove %[2]s",
+			lines = append(lines, fmt.Sprintf("%s: patient %s has the patch %s, which overrides %s; to use the latter, on that gateway: sudo statnet patch remove %[2]s",
 				x.Gateway, x.ID, cli.Printable(x.Patch.Patch), x.Number))
 		}
 	}

@@ -31,7 +31,7 @@ const (
 
 const labelPrefix = "strap-"
 
-// Parse reads a number as people type it: 7, 07, patch 7 or strap-7.
+// Parse reads a number as people type it: 7, 07, strap 7 or strap-7.
 func Parse(text string) (Patch, error) {
 	digits := strings.ToLower(strings.TrimSpace(text))
 	if rest, ok := strings.CutPrefix(digits, "strap"); ok {
@@ -39,13 +39,16 @@ func Parse(text string) (Patch, error) {
 	}
 	n, err := strconv.ParseUint(digits, 10, 16)
 	if err != nil || n == 0 || Patch(n) > Max {
-		return None, fmt.Errorf("must be the number on a strap, from 1 to %d", Max)
+		return None, fmt.Errorf("must be the number on a patch, from 1 to %d", Max)
 	}
 	return Patch(n), nil
 }
 
-// String names the patch in a sentence: "strap 7".
-func (n Patch) String() string { return "strap " + strconv.Itoa(int(n)) }
+// String returns the label, which commands both print and accept.
+func (n Patch) String() string { return n.Label() }
+
+// ForStaff names the patch as the desk and the notices do: "strap 7".
+func (n Patch) ForStaff() string { return "strap " + strconv.Itoa(int(n)) }
 
 // Label returns the id of the patch in node.yaml, in reports and in the policy: "strap-7".
 func (n Patch) Label() string { return labelPrefix + strconv.Itoa(int(n)) }

@@ -16,7 +16,7 @@ const askOfficer = "ask a data protection officer: only a signed policy document
 // suggest returns advice with a command that the policy allows, or else with the command that would grant
 // the querier a cohort.
 func suggest(a failure.Allowed) string {
-	command := fmt.Sprintf("an allowed query: statnet query --stat %s --signal %s --window 24h --purpose %s", a.Statistic, a.Signal, a.Purpose)
+	command := fmt.Sprintf("an allowed query: statnet query --stat %s --signal %s --window 24h --purpose %s", config.Word(a.Statistic), a.Signal, a.Purpose)
 	switch {
 	case a.Repeats != nil:
 		return otherPatients + orOpen(a.Repeats)
@@ -42,7 +42,7 @@ func adviseGrant(g failure.Grant) string {
 	if g.ByName {
 		subject = "--patient " + cmp.Or(strings.Join(g.Patients, ","), "PATIENT")
 	}
-	statistics := string(g.Spec.Statistic)
+	statistics := config.Word(g.Spec.Statistic)
 	if g.Spec.ECG {
 		statistics += "," + config.ECG
 	}

@@ -64,24 +64,24 @@ func aboutTrendRules(kind failure.Kind) wording {
 	switch k := kind.(type) {
 	case failure.OnlyFormerPatients:
 		return wording{
-			terminal: Text{What: what, Cause: "no rule lets " + k.Querier + " see the course of a present patient", Next: "name a discharged patient: --patient " + k.Example},
+			terminal: Text{What: what, Cause: "no rule lets " + k.Querier + " see the trend of a present patient", Next: "name a discharged patient: --patient " + k.Example},
 			page:     Text{What: "The policy names no present patient for you", Next: "choose a discharged patient"},
 		}
 	case failure.NoTrendRule:
 		return wording{
-			terminal: Text{What: what, Cause: "no rule lets " + k.Change.Grant.Querier + " see the course of named patients", Next: adviseChange(k.Change)},
+			terminal: Text{What: what, Cause: "no rule lets " + k.Change.Grant.Querier + " see the trend of named patients", Next: adviseChange(k.Change)},
 			page:     Text{What: "The policy does not let you see the trend of any patient", Next: "An operator can propose a change of the policy"},
 		}
 	case failure.NoECGRule:
-		cause := fmt.Sprintf("the rule that lets %s see the course of %s does not include their ECG", k.Change.Grant.Querier, report.ListNames(k.Change.Patients))
+		cause := fmt.Sprintf("the rule that lets %s see the trend of %s does not include their ECG", k.Change.Grant.Querier, report.ListNames(k.Change.Patients))
 		return wording{
 			terminal: Text{What: what, Cause: cause, Next: "query without --ecg, or " + adviseChange(k.Change)},
 			page:     Text{What: "The policy does not let you see the ECG of these patients", Next: "An operator can propose a change of the policy"},
 		}
 	case failure.PatientsNotGranted:
-		statistic := "course"
+		statistic := "trend"
 		if k.Grant.Spec.ECG {
-			statistic = "course with ECG"
+			statistic = "trend with ECG"
 		}
 		cause := fmt.Sprintf("no rule lets %s see the %s of %s", k.Grant.Querier, statistic, report.ListNames(k.Patients))
 		return wording{

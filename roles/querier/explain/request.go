@@ -14,7 +14,7 @@ import (
 // aboutRequest words the requests that cannot become a query. It returns the zero value for other kinds.
 func aboutRequest(kind failure.Kind, cause error) wording {
 	const shorter = "choose a shorter period"
-	aDay, trend := Arg{"window", "24h"}, Arg{"stat", "course"}
+	aDay, trend := Arg{"window", "24h"}, Arg{"stat", "trend"}
 	switch k := kind.(type) {
 	case failure.WindowRequired:
 		w := usage("%s: required, or %s and %s, e.g. %s", Arg{Name: "window"}, Arg{Name: "from"}, Arg{Name: "to"}, Arg{Name: "window", Value: "24h"})

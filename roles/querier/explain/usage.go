@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/querier/report"
 	"statnet/stat"
@@ -36,7 +37,7 @@ func (a Arg) inForm() string {
 	case a.Value == "":
 		return cmp.Or(label, a.Name)
 	case a.Name == "stat":
-		return report.NameOf(stat.Statistic(a.Value), stat.RR)
+		return report.NameOf(stat.Statistic(config.StoredName(a.Value)), stat.RR)
 	case label == "":
 		return a.Name + " " + a.Value
 	}

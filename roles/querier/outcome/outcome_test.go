@@ -101,7 +101,7 @@ func TestAFailedCheckIsStoredAsAPage(t *testing.T) {
 	m.Falsified = []record.Pseudonym{record.PseudonymOf(m.L.Cluster.Name, "p-0003")}
 	q := querierOf(t, m.Cluster)
 	_, err := Run(t.Context(), q, trendOf(q, time.Hour, "p-0003"))
-	queriertest.CheckError(t, err, cli.VerificationFailed, "VERIFICATION FAILED: course of p-0003")
+	queriertest.CheckError(t, err, cli.VerificationFailed, "VERIFICATION FAILED: trend of p-0003")
 	s, err := Load(q, theQuery(t, q))
 	must.OK(t, err)
 	must.Equal(t, s.Page.Stopped(), true)

@@ -28,7 +28,7 @@ func oneLine(text string) string { return strings.Join(strings.Fields(text), " "
 // screen_test.go has the variance of RR intervals.
 func TestAVarianceSaysThatItUnderstates(t *testing.T) {
 	const caution = "leave out irregular and disturbed beats, and probably understate the variability"
-	const advice = "--stat course judges the rhythm of a patient and --stat arrhythmia that of a cohort, if the policy grants it."
+	const advice = "--stat trend judges the rhythm of a patient and --stat arrhythmia that of a cohort, if the policy grants it."
 	for _, spec := range []stat.Spec{
 		{Statistic: stat.Variance, Signal: stat.HR}, {Statistic: stat.StdDev, Signal: stat.HR},
 		{Statistic: stat.Summary, Signal: stat.RR}, {Statistic: stat.Summary, Signal: stat.HR}, {Statistic: stat.Arrhythmia, Signal: stat.RR},

@@ -43,7 +43,7 @@ func TestTheSignalEndsWithThreeUnreadableEpochs(t *testing.T) {
 		}, want: "No readable signal since 23:30."},
 		"15 minutes of VT": {change: func(d *days.Day) { d.AddEvent(event.VentricularTachycardia, 23*time.Hour+45*minute, 15*minute, 170) },
 			want: "Sustained wide-complex tachycardia, suspected VT, 170/min for at least 15 min from 23:45. Look at the ECG."},
-		"a move, whose strap is being put on": {change: func(d *days.Day) {
+		"a move, whose patch is being put on": {change: func(d *days.Day) {
 			d.Epoch[last-3].OBS, d.Epoch[last-2], d.Epoch[last-1].OBS, d.Epoch[last].OBS = 40, nil, 10, 100
 		}, want: "Nothing found"},
 		"noise, and a late epoch": {change: func(d *days.Day) { noise(d, last-3, last-2, last-1); d.Epoch[last] = nil },

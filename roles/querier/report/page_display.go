@@ -14,7 +14,7 @@ const footnoteMark = "*"
 var (
 	rejectedNote   = regexp.MustCompile(`without (\d+) % of the beats`)
 	missingGateway = regexp.MustCompile(`^Gateway (\S+) is missing$`)
-	flagAdvice     = regexp.MustCompile(`; --stat course .* grants it| statnet query --.*| To save one, run the query with --receipt FILE\.`)
+	flagAdvice     = regexp.MustCompile(`; --stat (?:course|trend) .* grants it| statnet query --.*| To save one, run the query with --receipt FILE\.`)
 	storedReceipt  = regexp.MustCompile(`([0-9a-f]{16})[0-9a-f]{48}[/\\]receipt\.tar$`)
 )
 

@@ -51,13 +51,13 @@ func TestTheAdviceIsWhatTheQuerierMayDo(t *testing.T) {
 			in := wardWithPauses(t)
 			in.Output.Mark(tt.individual)
 			if in.Output.MayQueryTrends = tt.trends; tt.trends {
-				in.Output.TrendCommands = []string{"statnet query --stat course"}
+				in.Output.TrendCommands = []string{"statnet query --stat trend"}
 			}
 			in.Output.AddFlag("--config a.yaml")
 			terminal, page := oneLine(printedAs(t, cli.Table, in.Output)), document(t, in.WriteHTML)
 			must.ContainsIf(t, terminal, "Check with an ECG", tt.wantECG)
 			must.ContainsIf(t, page, "Check with an ECG", tt.wantECG)
-			must.ContainsIf(t, terminal, "To see who and when: statnet query --stat course --config a.yaml", tt.trends)
+			must.ContainsIf(t, terminal, "To see who and when: statnet query --stat trend --config a.yaml", tt.trends)
 			must.ContainsIf(t, page, "query the trends", tt.trends)
 			must.Contains(t, printedAs(t, cli.JSON, in.Output), "Check with an ECG")
 		})

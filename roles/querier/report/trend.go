@@ -62,7 +62,7 @@ func (c Trend) Bytes() []byte { return c.packed }
 func (c Trend) Unpack() stat.PatientTrend {
 	whole, err := unpackTrend(c.packed)
 	if err != nil {
-		panic("report: unpack a course: " + err.Error()) // ParseTrend has decoded these bytes
+		panic("report: unpack a trend: " + err.Error()) // ParseTrend has decoded these bytes
 	}
 	return whole
 }

@@ -60,9 +60,9 @@ func TestTheTerminalCountsUnlistedPauses(t *testing.T) {
 }
 
 func TestOmittedPatientsAreNamed(t *testing.T) {
-	const title, command = "Not in this result: p-0007, p-0008.", "statnet query --stat course --patient p-0008 --config node.yaml"
+	const title, command = "Not in this result: p-0007, p-0008.", "statnet query --stat trend --patient p-0008 --config node.yaml"
 	in := fourPatients(t)
-	in.Output.Omit(Omitted{Patients: []string{"p-0007", "p-0008"}, Commands: []string{"statnet query --stat course --patient p-0008"}})
+	in.Output.Omit(Omitted{Patients: []string{"p-0007", "p-0008"}, Commands: []string{"statnet query --stat trend --patient p-0008"}})
 	in.Output.AddFlag("--config node.yaml")
 	inOrder(t, printedAs(t, cli.Table, in.Output), title, "p-0007", "\n  "+command+"\n", "individual-level")
 	inOrder(t, document(t, in.WriteHTML), title, "must fit one rule.</span>", "</header>")
