@@ -80,7 +80,7 @@ func TestTheNamesOfTheRolesAreAliases(t *testing.T) {
 
 func TestHelp(t *testing.T) {
 	for args, want := range map[string]string{
-		"": "\nRun queries:\n", "config": "Available Commands", "help": "\nRun queries:\n",
+		"": "\nStart here:\n", "config": "Available Commands", "help": "\nStart here:\n",
 		"help version": "\nUsage:\n  statnet version [flags]\n", "help exit-codes": "  130  interrupted", "help version --help": "help", "help ledger log": "-h, --help",
 		"--version": "statnet version " + cli.Version() + "\n", "__complete query --stat v": "\nvariance\n", "__complete demo --stat a": "\narrhythmia\n",
 	} {

@@ -3,13 +3,94 @@ package commands
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"statnet/commands/setup"
 	"statnet/internal/cli"
 )
+
+// pages maps a command to its page of the manual. A command without an entry has its parent's page.
+var pages = map[string]string{
+	"statnet":                 "README.md",
+	"statnet backup":          "docs/backup.md",
+	"statnet bench":           "docs/performance.md#measure-your-own-machine",
+	"statnet ceremony":        "docs/cluster.md#trusted-setup",
+	"statnet cheat":           "docs/cheats.md",
+	"statnet completion":      "docs/install.md#install-on-linux",
+	"statnet config":          "docs/cluster.md#reload-the-configuration",
+	"statnet dashboard":       "docs/querying.md#the-dashboard",
+	"statnet demo":            "docs/reference/synthetic.md#in-the-demo",
+	"statnet doctor":          "docs/troubleshooting.md#nodes",
+	"statnet ecg":             "docs/querying.md#recordings-without-a-cluster",
+	"statnet ecg score":       "docs/accuracy.md#qrs-detection",
+	"statnet ecg synth":       "docs/reference/synthetic.md#as-a-file",
+	"statnet enroll":          "docs/cluster.md#add-and-remove-nodes",
+	"statnet exit-codes":      "docs/reference/exit-codes.md",
+	"statnet gateway":         "docs/operating.md#add-a-gateway",
+	"statnet init":            "docs/cluster.md",
+	"statnet install":         "docs/install.md",
+	"statnet issuer":          "docs/cluster.md#certificates",
+	"statnet ledger":          "docs/protocol.md#ledger",
+	"statnet ledger evidence": "docs/security.md#threat-model",
+	"statnet ledger export":   "docs/security.md#receipts",
+	"statnet ledger log":      "docs/data-protection.md#show-who-has-queried-a-patient",
+	"statnet ledger verify":   "docs/security.md#receipts",
+	"statnet notify":          "docs/notices.md",
+	"statnet patch":           "docs/reference/patches.md",
+	"statnet patch assign":    "docs/reference/patches.md#a-patients-own-patch",
+	"statnet patch pair":      "docs/operating.md#pair-a-patch",
+	"statnet patch test":      "docs/operating.md#pair-a-patch",
+	"statnet patient":         "docs/operating.md#with-commands",
+	"statnet patient erase":   "docs/data-protection.md#erase-a-patients-data",
+	"statnet patient export":  "docs/data-protection.md#export-a-patients-data",
+	"statnet policy":          "docs/reference/policy.md",
+	"statnet policy keygen":   "docs/reference/policy.md#replace-an-officers-key",
+	"statnet query":           "docs/querying.md#the-command-line",
+	"statnet radio":           "docs/reference/patches.md#the-adapter",
+	"statnet report":          "docs/querying.md#the-command-line",
+	"statnet restore":         "docs/backup.md#when-a-machine-dies",
+	"statnet roster":          "docs/cluster.md#add-and-remove-nodes",
+	"statnet server":          "docs/cluster.md",
+	"statnet sim":             "docs/reference/patches.md#timing-errors-and-losses",
+	"statnet status":          "docs/operating.md#status",
+	"statnet token":           "docs/cluster.md#add-and-remove-nodes",
+	"statnet up":              "docs/operating.md#start-a-ward",
+	"statnet verifier":        "docs/cluster.md",
+	"statnet verifier repair": "docs/troubleshooting.md#a-file-is-damaged",
+	"statnet version":         "docs/upgrading.md",
+	"statnet watchdog":        "docs/reference/patches.md#recovery",
+}
+
+// Describe returns the two parts of a command's description: the opening, whose last line names its
+// page of the manual, and the tables of a reference, if it has any.
+func Describe(c *cobra.Command) (opening, tables string) {
+	page := ""
+	for at := c; at != nil && page == ""; at = at.Parent() {
+		page = pages[at.CommandPath()]
+	}
+	opening, tables, _ = strings.Cut(cmp.Or(c.Long, c.Short), setup.BeforeTables)
+	return strings.TrimSpace(opening) + "\n\nManual: " + page + " (in /usr/share/doc/statnet or the source)", tables
+}
+
+// printHelp prints a command's opening, its usage and its tables.
+func printHelp(c *cobra.Command, _ []string) {
+	if strings.HasPrefix(c.CommandPath(), "statnet completion ") { // cobra's long texts are examples
+		c.Long, c.Example = "", strings.TrimSpace(c.Long)
+	}
+	opening, tables := Describe(c)
+	out := c.OutOrStdout()
+	fmt.Fprintln(out, opening)
+	if !c.IsAdditionalHelpTopicCommand() {
+		fmt.Fprint(out, "\n", c.UsageString())
+	}
+	if tables != "" {
+		fmt.Fprint(out, "\n", tables, "\n")
+	}
+}
 
 // runHelp implements `statnet help TOPIC`. Unlike cobra's version, it fails for an unknown topic.
 func runHelp(cmd *cobra.Command, args []string) error {
@@ -24,16 +105,20 @@ func runHelp(cmd *cobra.Command, args []string) error {
 // maxHelpWidth is the widest line of help, in columns. It also applies if the output is no terminal.
 const maxHelpWidth = 120
 
-// wrapFlags makes the help of every command wrap its flags to the terminal's width.
-func wrapFlags(root *cobra.Command) {
-	template := root.UsageTemplate()
+// layOutUsage makes every usage list its commands in the order of [groups], and wrap its flags to
+// the terminal's width.
+func layOutUsage(root *cobra.Command) {
+	template := strings.Replace(root.UsageTemplate(), "$cmds := .Commands", "$cmds := listCommands .", 1)
 	for _, set := range []string{".LocalFlags", ".InheritedFlags"} {
 		template = strings.ReplaceAll(template, set+".FlagUsages", "describeFlags . "+set)
 	}
 	root.SetUsageTemplate(template)
 }
 
-func init() { cobra.AddTemplateFunc("describeFlags", describeFlags) }
+func init() {
+	cobra.AddTemplateFunc("describeFlags", describeFlags)
+	cobra.AddTemplateFunc("listCommands", listCommands)
+}
 
 // describeFlags returns the help of a command's flags. A flag whose text states its default does not also
 // show the value that stands for it, such as -1.

@@ -10,11 +10,12 @@ import (
 	"statnet/test/must"
 )
 
-func TestHelpSaysWhereTheManualIs(t *testing.T) {
-	help, err := run(t, "--help")
+func TestTheKeysOfAWardSayTrend(t *testing.T) {
+	help, err := run(t, "help", "config")
 	must.OK(t, err)
-	must.Contains(t, unwrap(help), "/usr/share/doc/statnet")
-	must.Contains(t, unwrap(help), "folder docs of the source")
+	cluster, ward, _ := strings.Cut(unwrap(help), "ward.yaml, for statnet up")
+	must.Contains(t, cluster, "series course ecg")
+	must.Contains(t, ward, "series trend ecg")
 }
 
 // goDefault matches a default as Go prints an empty list or a whole number of minutes.

@@ -98,24 +98,14 @@ func tokenCreateCommand() *cobra.Command {
 	life := config.Duration(pki.TokenValidity)
 	cmd := &cobra.Command{
 		Use: "create --id ID", Short: "Create an enrolment token for one new node", Args: cobra.NoArgs,
-		Long: `Prints a single-use token with which one machine can enrol under the given role and
-id. Treat it like a password. The running issuer (statnet issuer) creates the token;
-if none is running, the token is stored in data_dir for the issuer's next start.
-
-The flags describe what the operators will be asked to approve once the node has
-enrolled: a gateway's patients, and the node that it replaces, whose patients or
-address it takes over. A server can join only as the replacement of a lost one.
-
-A quorum of the present verifiers must sign a change of verifiers, so the command
-refuses one while too few answer. Restore a lost one of three from its machine's file.
-
-A new token voids the node's earlier tokens and withdraws its pending join request.
+		Long: `Prints a single-use token with which one machine can enrol under the given role and id.
+Treat it like a password. It voids the node's earlier tokens and withdraws its pending
+join request. If no issuer is running, the token is stored for its next start.
 
 If a gateway's card has died, use statnet restore instead, which brings back its
-recordings. The command warns of a gateway that has deposits in a ward's backup.
-
-Do not enrol a verifier to repair one on a ward's computer: once it has joined, no
-backup restores that computer. Run statnet doctor with the damaged verifier's --config.`,
+recordings. Do not enrol a verifier to repair one on a ward's computer: once it has
+joined, no backup restores that computer. Run statnet doctor with the damaged verifier's
+--config.`,
 		Example: "  sudo statnet token create --id gw-4 --patients p-0010,p-0011\n  sudo statnet token create --role verifier --id v5 --replaces v2\n" +
 			"  sudo statnet token create --role server --id s4 --replaces s3",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -214,29 +204,14 @@ func enrollCommand() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use: "enroll TOKEN", Short: "Enrol this machine in a founding or a running cluster, using a token", Args: cobra.ExactArgs(1),
-		Long: `Generates keys, authenticates the issuer against the root named in TOKEN, and fetches
-a certificate and the cluster's configuration. Nothing is sent before the issuer is
-authenticated. Secret keys leave the machine only outside a ward, as a backup under
-the passphrase that the command prints. Write that down.
+		Long: `Generates this machine's keys, and asks to join a running cluster or, with -f, a founding.
+It sends nothing before TOKEN has authenticated the issuer, and prints the next step. With
+sudo and the package, it installs and starts a single node; otherwise it only writes a
+folder. Give - as TOKEN to read it from standard input, out of the process list.
 
-With -f, the machine takes part in the founding for which statnet up -f has printed
-TOKEN. The command makes the keys of all the machine's entries, waits for the other
-machines, and checks the cluster against this copy of the file. Copies may differ only
-in patches, which a gateway takes from its own. Compare the fingerprint with every other
-party directly, and type yes. The command then prints what to run next. If it is
-interrupted, repeat it: it keeps its keys.
-
-Without -f, the node files a request to join a running cluster. The command prints how
-operators approve it; its fingerprint binds the approval to this machine's keys. The
-node waits for approval and then fetches its proof keys.
-
-With sudo, on a machine with the package, a single node is installed and its service is
-started. With --dir, or without sudo, the command only writes the node's folder. Several
-entries get a folder that statnet up runs.
-
-Give - as TOKEN to read it from standard input and keep it out of the process list.
-With --again, a node whose certificate has expired gets a new one for its existing
-keys.`,
+In a founding, compare the fingerprint with every other party directly before you type
+yes. Outside a ward, write down the printed passphrase: it opens this machine's backup,
+which another machine holds.`,
 		Example: "  statnet enroll statnet1-… -f study.yaml --dir study\n  sudo statnet enroll statnet1-…\n  statnet enroll statnet1-… --dir gw-4\n  sudo statnet enroll - --again --config /etc/statnet/node.yaml",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			globals, err := cli.GlobalsFrom(cmd.Flags())

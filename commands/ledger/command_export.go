@@ -24,18 +24,13 @@ func exportCommand() *cobra.Command {
 	var proofOf int64
 	cmd := &cobra.Command{
 		Use: "export FILE", Short: "Export the whole ledger to one file, as an archive for audits", Args: cobra.ExactArgs(1),
-		Long: `Verifies every co-signed record and writes it to FILE. statnet ledger verify FILE
-can check the export at any later time, without a server. --with-blobs adds the
-keys, aggregates, shares and their proofs that the verifiers still store. No command
-restores a ledger from an export.
+		Long: `Verifies every co-signed record and writes it to FILE. statnet ledger verify FILE can
+check the export at any later time, without a server. No command restores a ledger
+from an export.
 
 Every export lacks the lists of commitments, the epoch proofs, and the answers'
 ciphertexts and proofs. To keep all proofs of a result, write its receipt with
-statnet query --receipt FILE.
-
-With --tlog-proof INDEX, writes an inclusion proof for one record instead (C2SP
-tlog-proof), together with FILE.policy (C2SP tlog-policy) and FILE.record, for
-third-party tools.`,
+statnet query --receipt FILE.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if proofOf < -1 {
 				return cli.Usagef("statnet ledger log", "--tlog-proof %d: must be the index of a record, e.g. 0", proofOf)
@@ -56,8 +51,8 @@ third-party tools.`,
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&withBlobs, "with-blobs", false, "include the keys, aggregates and shares that records name, with their proofs")
-	cmd.Flags().Int64Var(&proofOf, "tlog-proof", -1, "write a C2SP inclusion proof for the record with this index instead")
+	cmd.Flags().BoolVar(&withBlobs, "with-blobs", false, "include the keys, aggregates and shares that the verifiers still store, with their proofs")
+	cmd.Flags().Int64Var(&proofOf, "tlog-proof", -1, "instead write an inclusion proof for the record with this index (C2SP tlog-proof), with FILE.policy (C2SP tlog-policy) and FILE.record")
 	return cmd
 }
 

@@ -40,21 +40,13 @@ func Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "notify",
 		Short: "Send a notice when a patch is silent or a patient has a dangerous finding",
-		Long: `Runs until it is stopped, and sends notices as plain text to a URL, such as that of an ntfy topic. Without
---url-file it prints them, which suits a silent trial week. A notice names no patient and no rhythm.
-
-As an operator it reports every patient who is not recorded, nodes that are down and a backup that is not current,
-and reads no heart data. As a querier it queries the last hour of all its patients every 15 minutes. It reports VF,
-asystole, sustained or fast VT, pauses over 5 s, rates under 35 or over 180/min, and a signal that ends after an
-urgent event. Both send a summary at 08:00.
-
-With --day, residents may leave their rooms: within those hours, a silence that began with the Bluetooth link down
-is reported after two hours. That also delays the notice of a resident who collapses out of range. Do not use it
-with heart-rate chest straps, whose link drops when the heart stops.
+		Long: `Runs until it is stopped, and sends notices as plain text to a URL, such as that of an ntfy topic. As an
+operator it reports patients who are not recorded, nodes that are down and a backup that is not current. As a
+querier it reports its patients' dangerous rhythms. A notice names no patient and no rhythm.
 
 statnet is no alarm system: a finding is reported 3 to 18 minutes after the event, and some events are missed.
-With --every 5m it is reported after 3 to 8 minutes. That triples the watch's queries and their share of every
-node's disk. A patient stays at 15 minutes if a rule about her has a budget under 576.`,
+--day also delays the notice of a patient who collapses out of range. Do not use it with heart-rate chest
+straps, whose link drops when the heart stops.`,
 		Example: `  statnet notify
   statnet notify --url-file nurses.url --alive-url-file alive.url --day 07:00-20:00 --silence 30m
   statnet notify --url-file doctor.url --every 5m`,

@@ -20,23 +20,14 @@ func eraseCommand() *cobra.Command {
 	var wait time.Duration
 	cmd := &cobra.Command{
 		Use: "erase PATIENT", Short: "Erase this gateway's records of a patient who has left",
-		Long: `Deletes a patient's heartbeats, sums and ECG, and the openings of the patient's
-commitments on the ledger, which then reveal nothing. It also removes the patient's
-patch from node.yaml and deletes its Bluetooth bond. The pseudonym and the recording
-times remain on the ledger. Other patients are unaffected, and receipts of earlier
-results stay valid. Later results about that time say that it was erased. A move or
-a discharge alone erases nothing.
+		Long: `Deletes a patient's heartbeats, sums and ECG from this gateway and its deposits, and the
+patient's own patch with its Bluetooth bond. This cannot be undone. The pseudonym and
+the recording times remain on the ledger.
 
-The command refuses while the policy assigns the patient to this gateway. The
-gateway may be running or stopped. Right after a discharge or a move, it waits until
-the ledger has decided on the patient's last commitment and open queries about the
-patient are answered. It names every other gateway that has held the patient: run it
-there too.
-
-If the gateway makes deposits, the command succeeds only once the running gateway has
-replaced them. It cannot change a backup file that holds recordings, or the deposits
-that a gateway left at a former holder, or made before it was enrolled again or
-removed: it names them, and says how to delete them.`,
+Discharge or move the patient first. The gateway may be running or stopped, but only a
+running one replaces its deposits. The command names every other gateway that has held
+the patient: run it there too. It also names the backups that it cannot change, and says
+how to delete them.`,
 		Example: "  sudo statnet patient erase p-0001 --yes",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient erase p-0001"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {

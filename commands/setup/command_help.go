@@ -10,11 +10,14 @@ import (
 	"statnet/internal/cli"
 )
 
+// BeforeTables separates the opening of a help text from its tables, which follow the usage.
+const BeforeTables = "\n\n\n"
+
 // exitCodes returns the help topic `statnet help exit-codes`. Cobra treats a command without Run as
 // a help topic.
 func exitCodes() *cobra.Command {
 	var b strings.Builder
-	b.WriteString("The exit code says how a command ended. A number never changes its meaning.\nA query prints its result only with exit code 0 or 3.\n\n")
+	b.WriteString("The exit code says how a command ended. A number never changes its meaning.\nA query prints its result only with exit code 0 or 3." + BeforeTables)
 	for _, c := range cli.Codes {
 		fmt.Fprintf(&b, "  %3d  %s\n", int(c), c)
 	}
@@ -24,25 +27,24 @@ func exitCodes() *cobra.Command {
 // keysText returns the reference of all configuration keys, generated from the struct tags.
 func keysText() string {
 	var b strings.Builder
-	b.WriteString(`All three kinds of file are parsed strictly. An unknown, duplicate or missing key
-or a wrong type is an error, reported with its line and a valid value.
+	b.WriteString(`Validates and shows configuration files, whose keys are listed below. An unknown,
+duplicate or missing key or a wrong type is an error. Durations need a unit (30s, 5m,
+36h, 7d, 2w), and so do sizes (512MiB, 16GiB).
 
-Values in node.yaml can be overridden. The order of precedence is flag, environment
-variable, file, default. The variable for data_dir is STATNET_DATA_DIR, and for
-log.level STATNET_LOG_LEVEL; lists have none. Durations need a unit (30s, 5m, 36h,
-7d, 2w), and so do sizes (512MiB, 16GiB).
-
-A running node reloads node.yaml on SIGHUP (systemctl reload). Keys marked SIGHUP
-take effect at once; for other keys the node logs that it must be restarted. An
-invalid file changes nothing, and the log says what is wrong.
-
-node.yaml
+A flag overrides an environment variable, which overrides node.yaml. The variable for
+log.level is STATNET_LOG_LEVEL, and so on; lists have none. On SIGHUP (systemctl reload),
+a node applies the keys marked SIGHUP, and logs that others need a restart. An invalid
+file changes nothing, and the log says what is wrong.` + BeforeTables + `node.yaml
 `)
 	writeKeys(&b, config.NodeKeys())
 	b.WriteString("\ncluster.yaml\n")
 	writeKeys(&b, config.ClusterKeys())
 	b.WriteString("\nward.yaml, for statnet up and statnet init\n")
-	writeKeys(&b, config.WardKeys())
+	wardKeys := config.WardKeys()
+	for i, k := range wardKeys { // cluster.yaml has only the stored names
+		wardKeys[i].Enum = config.Words(k.Enum)
+	}
+	writeKeys(&b, wardKeys)
 	return strings.TrimRight(b.String(), "\n")
 }
 

@@ -16,17 +16,14 @@ func Command() *cobra.Command {
 	var named bool
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show the health of every node, or of the patches", Args: cobra.NoArgs,
-		Long: `Shows the health of every verifier and server, and of the gateways attached to
-the servers. The exit code is 7 if any node is not ok. On a ward's computer it also
-shows the backup, and the exit code is 7 if there is one and it is not current.
-For an operator it is also 7 while a gateway's real recordings have no current copy on
-another machine, unless the whole cluster runs on one computer.
+		Long: `Shows the health of every verifier and server, and of the gateways attached to the
+servers. The last lines say how many patients are recorded, and who is not.
 
-The last lines say how many patients are recorded, and who is not. Patients do not
-change the exit code. The lines before them name the worn and the free numbered patches.
+The exit code is 7 if a node is not ok, or if a ward's backup is not current. For an
+operator it is also 7 while a gateway's real recordings have no current copy on another
+machine, unless the whole cluster runs on one computer. Patients do not change it.
 
-With --patches, shows the state of each patch instead. An operator sees all
-patches; a querier sees those of the patients that the policy names to it.`,
+With --patches, an operator sees all patches, and a querier those of her named patients.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			n, setup, err := node.FromFlags(cmd.Context(), cmd.Flags())
 			if err != nil {

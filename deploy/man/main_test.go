@@ -21,16 +21,16 @@ func readPage(t *testing.T, dir, command string) string {
 	return string(page)
 }
 
-func TestAnExampleKeepsItsLayout(t *testing.T) {
+func TestAPageNamesItsPageOfTheManual(t *testing.T) {
 	dir := t.TempDir()
 	must.OK(t, write(dir, commands.Root()))
-	must.Contains(t, readPage(t, dir, "up"), ".EX\nversion: 1\nname: home.example\n")
+	must.Contains(t, readPage(t, dir, "up"), "Manual: docs/operating.md#start-a-ward")
 }
 
 func TestATableUnderASentenceKeepsItsLayout(t *testing.T) {
 	dir := t.TempDir()
 	must.OK(t, write(dir, commands.Root()))
-	for command, start := range map[string]string{"query": "trend ", "config": "version ", "demo": "gw-1, "} {
+	for command, start := range map[string]string{"config": "version ", "demo": "gw-1, "} {
 		t.Run(command, func(t *testing.T) {
 			must.Contains(t, readPage(t, dir, command), ".EX\n"+start)
 		})

@@ -27,13 +27,11 @@ func Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "bench",
 		Short: "Measure query latency with 10 to 1,000 gateways",
-		Long: `Measures a query for the mean heart rate with a growing number of gateways (--providers), each storing 302,400
-heartbeats. For each size it starts a new cluster, with TLS on loopback and a real ledger, runs the query repeatedly,
-and compares every result with the mean computed in plaintext.
-
+		Long: `Measures a query for the mean heart rate with a growing number of gateways (--providers). For each size it starts a
+new cluster, with TLS on loopback and a real ledger, and compares every result with the mean computed in plaintext.
 Gateways that do not fit as separate processes share processes, but keep their own identity, keys, files and
-connections. All nodes share this machine's cores, so a real network is faster. The CPU time of each role shows
-what one node needs.
+connections. All nodes share this machine's cores, so a real network is faster. The CPU time of each role shows what
+one node needs.
 
 The queries run without proofs. Proving and verifying one gateway's answer is measured separately if statnet demo
 has cached its test keys, or with --proofs.`,

@@ -14,8 +14,9 @@ import (
 
 const troubleshooting = "docs/troubleshooting.md"
 
-// citedSection matches the page's name, and captures the heading that is quoted before it, if any.
-var citedSection = regexp.MustCompile(`(?:"([^"]+)" in )?` + regexp.QuoteMeta(troubleshooting))
+// citedSection matches the page's name, and captures the heading that is quoted before it, or
+// the mark of an anchor after it.
+var citedSection = regexp.MustCompile(`(?:"([^"]+)" in )?` + regexp.QuoteMeta(troubleshooting) + `(#?)`)
 
 // TestMessagesQuoteAHeadingOfTroubleshooting checks that every message that sends its reader to the
 // troubleshooting page says to which section, and that the page has that section.
@@ -29,6 +30,7 @@ func TestMessagesQuoteAHeadingOfTroubleshooting(t *testing.T) {
 		for _, m := range citedSection.FindAllStringSubmatch(stringLiterals(t, file), -1) {
 			citations++
 			switch {
+			case m[2] != "" && file == "commands/usage.go": // the test of the help checks its anchors
 			case m[1] == "":
 				t.Errorf(`%s cites no section, want "HEADING" in %s within one string literal`, file, troubleshooting)
 			case !strings.Contains(text, "# "+m[1]+"\n"):

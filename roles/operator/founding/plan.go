@@ -53,7 +53,7 @@ func ReadPlan(file string) (*Plan, error) {
 	w.Proofs = cmp.Or(w.Proofs, config.CeremonyAuto)
 	machines, err := MachinesOf(w)
 	if err != nil {
-		return nil, cli.Usagef("correct every party's copy; statnet up --help describes the machines", "%s: %v", file, err)
+		return nil, cli.Usagef("correct every party's copy; 'Found a cluster' in docs/cluster.md describes the machines", "%s: %v", file, err)
 	}
 	w.Approvals.Operators = cmp.Or(w.Approvals.Operators, moreThanOneMachine(machines, func(m Machine) int { return m.Count(config.RoleOperator) }))
 	w.Approvals.Officers = cmp.Or(w.Approvals.Officers, moreThanOneMachine(machines, func(m Machine) int { return len(m.Officers) }))
