@@ -73,7 +73,7 @@ func Describe(c *cobra.Command) (opening, tables string) {
 		page = pages[at.CommandPath()]
 	}
 	opening, tables, _ = strings.Cut(cmp.Or(c.Long, c.Short), setup.BeforeTables)
-	return strings.TrimSpace(opening) + "\n\nManual: " + page + " (in /usr/share/doc/statnet or the source)", tables
+	return strings.TrimSpace(opening) + "\n\nManual: " + page + " (in /usr/share/doc/statnet or beside the program)", tables
 }
 
 // printHelp prints a command's opening, its usage and its tables.
