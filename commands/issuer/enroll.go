@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"statnet/chain/fsm"
@@ -281,7 +280,6 @@ func explainDir(dir string, err error) error {
 
 // explain turns an enrolment error into a [cli.Error] with advice for its cause.
 func explain(t *pki.Token, err error) error {
-	var refused *pki.RefusedError
 	again := fmt.Sprintf("ask the operator for a new token: statnet token create --role %s --id %s", t.Identity.Role, t.Identity.ID)
 	if t.Identity.Role == pki.RoleServer && wire.Code(err) == wire.CodeMalformed {
 		return &cli.Error{Code: cli.Usage, What: "TOKEN: the token is for " + t.Identity.Path() + ", and a server cannot join a running cluster", Cause: err.Error(), Err: err,
@@ -299,7 +297,7 @@ func explain(t *pki.Token, err error) error {
 	case wire.CodeBadAnswer:
 		return badResponseError(t.Identity, err)
 	}
-	if errors.As(err, &refused) || strings.Contains(err.Error(), pki.RefusedPrefix) {
+	if pki.IsRefusal(err) {
 		return &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: issuer: " + t.Issuer + " is not the one that the token names", Cause: err.Error(), Err: err,
 			Next: "nothing was sent; check the address in the token with the operator"}
 	}

@@ -15,6 +15,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/health"
+	"statnet/roles/node/nodestate"
 	"statnet/roles/querier"
 	"statnet/roles/querier/outcome"
 	"statnet/stat"
@@ -233,7 +234,7 @@ func TestADryRunNamesAnAskedGatewayThatHasLostItsImports(t *testing.T) {
 		queriertest.AllowNaming(l)
 		_, q := newQuerier(t, l)
 		poll := func() *health.Cluster {
-			return &health.Cluster{Nodes: []health.Node{{Path: "gateway/" + id, Health: health.LostImports}}}
+			return &health.Cluster{Nodes: []health.Node{{Path: "gateway/" + id, Health: nodestate.LostImportsText}}}
 		}
 		var table strings.Builder
 		must.OK(t, dryRun(t.Context(), &table, q, poll, lastHour(q), false, cli.Table))

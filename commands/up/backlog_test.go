@@ -8,6 +8,7 @@ import (
 	"statnet/chain/samples"
 	"statnet/config"
 	"statnet/roles/node/health"
+	"statnet/roles/node/nodestate"
 	"statnet/test/must"
 )
 
@@ -58,7 +59,7 @@ func TestUpWarnsOnceOfLostImportsAndDoesNotWaitForThem(t *testing.T) {
 			others = others[1:]
 			return &health.Cluster{Nodes: []health.Node{
 				{Path: "gateway/gw-1", Role: config.RoleGateway, Health: other},
-				{Path: "gateway/gw-2", Role: config.RoleGateway, Health: health.LostImports}}}
+				{Path: "gateway/gw-2", Role: config.RoleGateway, Health: nodestate.LostImportsText}}}
 		}
 		var said strings.Builder
 		isDone, lost := followBacklog(t.Context(), poll, never, true, &console{out: &said, err: &said})

@@ -57,11 +57,11 @@ func (w *ward) importNotes(reports []health.Patch) (lines []string) {
 	patients := map[note][]string{}
 	for _, p := range reports {
 		var texts []string
-		switch rest, hasMore := strings.CutPrefix(p.State, "ended: "); {
+		switch {
 		case p.Kind() == health.FileFailed, p.Kind() == health.Postponed:
 			texts = []string{p.State}
-		case hasMore && exists(w.file(p.Gateway)):
-			texts = strings.Split(rest, "; ")
+		case p.Kind() == health.Ended && exists(w.file(p.Gateway)):
+			texts = p.ImportNotes()
 		}
 		for _, text := range texts {
 			n := note{p.Gateway, text}

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"strings"
 )
 
 // Reasons for which a peer is refused. A RefusedError wraps exactly one.
@@ -31,12 +32,17 @@ type RefusedError struct {
 	Detail string // the number or name that was wrong
 }
 
-// RefusedPrefix begins the text of a [RefusedError]. gRPC keeps only the text of a failed handshake,
-// so the enroll command matches this prefix.
-const RefusedPrefix = "refuse "
+// refusedPrefix begins the text of a [RefusedError].
+const refusedPrefix = "refuse "
+
+// IsRefusal reports whether err stems from a [RefusedError]. gRPC keeps only the text of a failed handshake.
+func IsRefusal(err error) bool {
+	_, ok := errors.AsType[*RefusedError](err)
+	return ok || strings.Contains(err.Error(), refusedPrefix)
+}
 
 func (e *RefusedError) Error() string {
-	return fmt.Sprintf("%s%s: %v: %s", RefusedPrefix, cmp.Or(e.Peer, "unnamed peer"), e.Reason, e.Detail)
+	return fmt.Sprintf("%s%s: %v: %s", refusedPrefix, cmp.Or(e.Peer, "unnamed peer"), e.Reason, e.Detail)
 }
 
 // Unwrap returns the reason.

@@ -15,6 +15,7 @@ import (
 	"statnet/roles/gateway/intake"
 	"statnet/roles/node"
 	"statnet/roles/node/health"
+	"statnet/roles/node/nodestate"
 	"statnet/store"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -179,7 +180,7 @@ func TestAFileWhoseCommitmentsAreLostIsAFaultAndSpoilsNoRestore(t *testing.T) {
 
 		w.path += ".new"
 		must.Equal(t, w.importLate(t, firstEpoch), health.OmittedPrefix+lostImportState)
-		must.Equal(t, w.fault(), health.LostImports)
+		must.Equal(t, w.fault(), nodestate.LostImportsText)
 		must.Contains(t, w.collector.Status().Patches[0].Why, "statnet restore FILE")
 		must.Equal(t, acceptsSnapshot(), true)
 	})
@@ -216,9 +217,9 @@ func TestWithoutProofsALostImportWhoseFileIsGoneIsAFault(t *testing.T) {
 		isBackedUp bool
 		want       string
 	}{
-		"nothing shows it":     {want: health.NoImport},
-		"the ledger shows it":  {loss: store.Loss{Until: firstEpoch, Leaf: 1 << 20}, want: health.LostImports},
-		"a backup file has it": {isBackedUp: true, want: health.LostImports},
+		"nothing shows it":     {want: nodestate.NoImportText},
+		"the ledger shows it":  {loss: store.Loss{Until: firstEpoch, Leaf: 1 << 20}, want: nodestate.LostImportsText},
+		"a backup file has it": {isBackedUp: true, want: nodestate.LostImportsText},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withLatePatient(t, false, func(t *testing.T, w *gatewayUnderTest) {

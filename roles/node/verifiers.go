@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"statnet/chain"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/roles/node/nodestate"
 	"statnet/roles/node/quorum"
 	"statnet/wire"
 )
@@ -93,7 +93,7 @@ func (v *Verifiers) Reachable(ctx context.Context) (r Reach) {
 			continue
 		}
 		r.Up++
-		if health[i] != "ok" {
+		if nodestate.Parse(health[i]).Kind != nodestate.OK {
 			id := strings.TrimPrefix(clients[i].Path(), config.RoleVerifier+"/")
 			r.Unhealthy = append(r.Unhealthy, VerifierHealth{id, health[i]})
 		}
@@ -105,7 +105,7 @@ func (v *Verifiers) Reachable(ctx context.Context) (r Reach) {
 // the same.
 func (r Reach) UpdateNotice() string {
 	for _, v := range r.Unhealthy {
-		if strings.Contains(v.Health, chain.Updating) { // the health has crossed the wire
+		if nodestate.Parse(v.Health).Kind == nodestate.Updating {
 			return v.Health
 		}
 	}

@@ -4,11 +4,10 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
-	"statnet/chain"
 	"statnet/chain/record"
 	"statnet/roles/node"
+	"statnet/roles/node/nodestate"
 	"statnet/roles/querier/failure"
 )
 
@@ -103,7 +102,7 @@ func (q *Querier) findOutage(ctx context.Context, silent []string) (stopped, ove
 // overQuota returns the verifiers whose blob_quota is used up, if that is why no quorum can store data.
 func (q *Querier) overQuota(reach node.Reach) (ids []string) {
 	for _, v := range reach.Unhealthy {
-		if strings.HasPrefix(v.Health, chain.QuotaUsedUp) {
+		if nodestate.Parse(v.Health).Kind == nodestate.QuotaUsedUp {
 			ids = append(ids, v.ID)
 		}
 	}

@@ -81,8 +81,9 @@ var matchedTexts = map[string][]string{
 	},
 	"roles/node/clock":        {"wrong clock", "out of touch with the ledger", ": it records nothing over Bluetooth, because its clock reads ", " and its server's "},
 	"roles/operator/founding": {"waiting for ", ", and the cluster has started"},
+	"roles/node/nodestate":    {"a second machine", "suspended"},
 	"roles/node/health": {
-		"a second machine", "suspended", "in no answer: ", "no patch",
+		"in no answer: ", "no patch",
 		"connected", "down", "idle", "left out", "failed, tried again every minute",
 		"running", "ended", "waiting", "failed", "in no answer", "unknown",
 	},

@@ -98,6 +98,8 @@ var layers = []struct {
 	{"roles/node/queries", []string{"chain/fsm", "chain/note", "chain/record"}},
 	{"roles/node/quorum", []string{"chain/fsm", "wire", "roles/node/clock", "internal/fanout"}},
 	{"roles/node/proofkeys", []string{"chain/record", "crypto/zk", "internal/disk"}},
+	// Whoever asks a node for its health needs the meaning of the sentence.
+	{"roles/node/nodestate", []string{"chain", "wire", "roles/node/clock"}},
 	// A node's part in a ceremony rests on an opened node.
 	{"roles/node/contributor", []string{"config", "crypto/zk/...", "chain/...", "wire", "internal/...", "roles/node/..."}},
 	// The issuer and the verifiers hold deposits with the same code.
@@ -115,7 +117,7 @@ var layers = []struct {
 	// The querier returns facts. The words and the exit code are chosen above it, so it has neither internal/cli nor explain.
 	{"roles/querier/failure", []string{"stat", "config", "chain/fsm", "chain/record", reports}},
 	{"roles/querier", []string{"roles/querier/failure", "stat", "crypto/...", "chain/...", "wire", "config", "internal/disk", reports,
-		"roles/node", "roles/node/health", "roles/node/clock", "roles/node/grants", "roles/node/proofkeys", "roles/node/quorum", "roles/node/numbered"}},
+		"roles/node", "roles/node/health", "roles/node/nodestate", "roles/node/clock", "roles/node/grants", "roles/node/proofkeys", "roles/node/quorum", "roles/node/numbered"}},
 
 	// In the laboratory, the virtual radio plays heart signals without knowing the receiver, and the
 	// list of attacks does not import the doubles that perform them.

@@ -37,6 +37,39 @@ type Report struct {
 	Refused   map[string]string // why the folder has not taken a gateway's deposit, by its id
 }
 
+// Cause is the meaning of [Report.Fault], which travels as an English sentence.
+type Cause int
+
+// The causes of a backup's fault.
+const (
+	NoFault     Cause = iota
+	Unconfirmed       // see [ErrUnconfirmed]
+	Ahead             // see [ErrAhead]
+	Changed           // see [ErrChanged]
+	Unmarked          // nothing shows the folder to be this ward's
+	Denied            // the node's user lacks a permission
+	OtherFault
+)
+
+// Cause parses the fault. No other code may search that sentence.
+func (r Report) Cause() Cause {
+	switch {
+	case r.Fault == "":
+		return NoFault
+	case r.Fault == ErrUnconfirmed.Error():
+		return Unconfirmed
+	case strings.HasSuffix(r.Fault, ErrAhead.Error()):
+		return Ahead
+	case strings.HasSuffix(r.Fault, ErrChanged.Error()):
+		return Changed
+	case strings.HasSuffix(r.Fault, ErrForeign.Error()), strings.HasSuffix(r.Fault, "ward.age: "+ErrDamaged.Error()):
+		return Unmarked
+	case strings.Contains(r.Fault, "permission denied"):
+		return Denied
+	}
+	return OtherFault
+}
+
 // HasBadFiles reports whether the keys or a gateway's deposits are damaged, or a deposit could not be stored.
 func (r Report) HasBadFiles() bool {
 	return r.KeysFault != "" || r.LacksProofKeys || len(r.Damaged) > 0 || len(r.Refused) > 0

@@ -1,16 +1,15 @@
 package health
 
 import (
-	"strings"
-
 	"statnet/internal/cli"
+	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
 )
 
 // isDenied reports whether the fault in an issuer's report is a lack of permission for the user of its service.
-func isDenied(fault string, issuer nodeconfig.Service) bool {
+func isDenied(cause backup.Cause, issuer nodeconfig.Service) bool {
 	hasOwnUser := nodeconfig.WardOf(issuer.Dir) == nodeconfig.SystemWard
-	return hasOwnUser && strings.Contains(fault, "permission denied")
+	return hasOwnUser && cause == backup.Denied
 }
 
 // accessRemedy says how that user gets at the backup in a folder. Its service sees no home folder, a desktop mounts disks

@@ -8,6 +8,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/nodestate"
 	"statnet/test/must"
 )
 
@@ -86,7 +87,7 @@ func TestAWardWhoseBackupIsAheadIsFirstToldWhatIsSafe(t *testing.T) {
 }
 
 func TestABackupThatCannotRestoreTheComputerIsNotCalledCurrent(t *testing.T) {
-	b := &Backup{Dir: "/mnt/nas", Health: healthy, Separate: []string{"verifier/v5"}}
+	b := &Backup{Dir: "/mnt/nas", Health: nodestate.OKText, Separate: []string{"verifier/v5"}}
 	must.Contains(t, b.cells()[0][1], "CANNOT RESTORE")
 	must.Lacks(t, b.cells()[0][1], "current")
 	must.OK(t, b.Err())

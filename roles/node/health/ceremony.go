@@ -21,7 +21,7 @@ func (c *Cluster) expectCeremony() {
 		if n.Role != config.RoleVerifier {
 			continue
 		}
-		if c.Proofs == "none" && c.Ceremony == nil && n.Health == unreachable {
+		if c.Proofs == "none" && c.Ceremony == nil && n.IsUnreachable() {
 			c.Ceremony = &contributor.Progress{State: contributor.Running, WaitingFor: n.Path, Reason: "it is unreachable"}
 		}
 		return

@@ -2,11 +2,11 @@ package health
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"statnet/config"
 	"statnet/roles/node/clock"
+	"statnet/roles/node/nodestate"
 )
 
 // markWrongClocks marks the verifiers and servers whose clocks differ from the verifiers' median.
@@ -51,7 +51,7 @@ func (c *Cluster) clockFault(gateway string) string {
 	if c.ClockLead.Abs() > Silence {
 		return "this machine's clock differs from the verifiers' by " + formatAge(c.ClockLead.Abs())
 	}
-	if strings.HasPrefix(c.Gateway(gateway).Health, clock.HealthWrong) {
+	if c.Gateway(gateway).is(nodestate.WrongClock) {
 		return "the clock of " + gateway + " is wrong"
 	}
 	return ""
@@ -64,13 +64,13 @@ func (a response) clockOffset() (time.Duration, bool) {
 }
 
 // ClockConflict reports whether the node is a gateway that records nothing because its server has another time.
-func (n Node) ClockConflict() (clock.Conflict, bool) { return clock.ParseConflict(n.Health) }
+func (n Node) ClockConflict() (clock.Conflict, bool) {
+	s := n.state()
+	return s.Conflict, s.HasConflict
+}
 
 // HasClockConflict is [Node.ClockConflict] without the times.
-func (n Node) HasClockConflict() bool {
-	_, has := n.ClockConflict()
-	return has
-}
+func (n Node) HasClockConflict() bool { return n.state().HasConflict }
 
 // ConflictRemedy says how to end the [clock.Conflict] of a gateway.
 func ConflictRemedy(gateway string) string {

@@ -10,6 +10,7 @@ import (
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/nodestate"
 )
 
 // Issuer is the state of a ward's issuer. Its methods accept nil, which is that of any other cluster.
@@ -34,7 +35,7 @@ func (c *Cluster) AskIssuer(ctx context.Context, n *node.Node) (*Issuer, *Backup
 	}
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
-	service, issuer := nodeconfig.ServiceOf(n.Config), &Issuer{Health: unreachable}
+	service, issuer := nodeconfig.ServiceOf(n.Config), &Issuer{Health: nodestate.UnreachableText}
 	if s, err := n.Issuer().Status(ctx); err == nil {
 		issuer.Health, issuer.backup = cmp.Or(cli.Printable(s.Health), "unknown"), backup.ReportIn(s.Detail)
 		issuer.BackupProgress, _ = strconv.ParseUint(s.Detail[BackupProgressKey], 10, 64)
@@ -45,13 +46,14 @@ func (c *Cluster) AskIssuer(ctx context.Context, n *node.Node) (*Issuer, *Backup
 
 // issuerRemedy returns what to do about an issuer with this health, or "" if it is ok.
 func issuerRemedy(health string, service nodeconfig.Service) string {
-	switch health {
-	case healthy:
+	switch nodestate.Parse(health).Kind {
+	case nodestate.OK:
 		return ""
-	case unreachable:
+	case nodestate.Unreachable:
 		return service.Start() + "; if it runs: " + service.Log()
+	default:
+		return service.Log()
 	}
-	return service.Log()
 }
 
 // backupDir returns the folder that node.yaml names now. It may have been chosen after a watch or a dashboard started.
@@ -63,7 +65,9 @@ func backupDir(started *config.Node) string {
 }
 
 // IsFaulty reports whether there is an issuer that has not shown that it is healthy.
-func (i *Issuer) IsFaulty() bool { return i != nil && i.Health != healthy }
+func (i *Issuer) IsFaulty() bool { return i != nil && i.kind() != nodestate.OK }
+
+func (i *Issuer) kind() nodestate.Kind { return nodestate.Parse(i.Health).Kind }
 
 func (i *Issuer) notes() []string {
 	if !i.IsFaulty() {

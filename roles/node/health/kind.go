@@ -56,6 +56,14 @@ func (s PatchState) Kind() Kind {
 	return kinds[clause]
 }
 
+// ImportNotes returns what the gateway says of a file that has [Ended], for its hospital.
+func (s PatchState) ImportNotes() []string {
+	if notes, ok := strings.CutPrefix(s.State, "ended: "); ok {
+		return strings.Split(notes, "; ")
+	}
+	return nil
+}
+
 // LosesData reports whether the patient's heartbeats no longer reach any result, however recent the last one is.
 func (k Kind) LosesData() bool { return k == Uncommitted || k == FileFailed || k == LinkFailed }
 

@@ -4,18 +4,14 @@ import (
 	"context"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/roles/node/clock"
+	"statnet/roles/node/nodestate"
 	"statnet/wire"
 )
-
-// lagging begins the health of a server that lacks cosigned records.
-const lagging = "lags behind the verifiers"
 
 const (
 	// lagTime is how long a server may take to fetch a cosigned record. It is twice the longest
@@ -25,9 +21,9 @@ const (
 	lagPause = 200 * time.Millisecond
 )
 
-// causesOfLag begin the faults that say more than a lag does. A server derives its other faults
+// causesOfLag are the faults that say more than a lag does. A server derives its other faults
 // from its copy of the ledger, so they may be out of date.
-var causesOfLag = []string{unreachable, wire.HealthNoLedger, wire.HealthTooNew, clock.HealthWrong}
+var causesOfLag = []nodestate.Kind{nodestate.Unreachable, nodestate.NoLedger, nodestate.TooNew, nodestate.WrongClock}
 
 // serverPoll returns the present status of a server.
 type serverPoll func(ctx context.Context, id string) (wire.NodeStatus, error)
@@ -39,12 +35,11 @@ func (c *Cluster) markLaggingServers(ctx context.Context, f int, poll serverPoll
 	cosigned := c.cosignedSize(f)
 	var wg sync.WaitGroup
 	for i, n := range c.Nodes {
-		isExplained := slices.ContainsFunc(causesOfLag, func(cause string) bool { return strings.HasPrefix(n.Health, cause) })
 		switch {
 		case n.Role != config.RoleServer:
-		case strings.HasPrefix(n.Health, clock.HealthStale): // it may be fetching a lost copy, which the watch sees from its lag
+		case n.is(nodestate.Stale): // it may be fetching a lost copy, which the watch sees from its lag
 			c.Nodes[i].Lag = cosigned - min(n.LedgerSize, cosigned)
-		case !isExplained:
+		case !n.is(causesOfLag...):
 			wg.Go(func() { c.Nodes[i].awaitRecords(ctx, cosigned, poll) })
 		}
 	}
@@ -78,7 +73,7 @@ func (n *Node) awaitRecords(ctx context.Context, size uint64, poll serverPoll) {
 		select {
 		case <-ctx.Done():
 			n.Lag = size - n.LedgerSize
-			n.Health = lagging + " by " + cli.Count(int(n.Lag), "record")
+			n.Health = nodestate.LaggingPrefix + " by " + cli.Count(int(n.Lag), "record")
 			return
 		case <-time.After(lagPause):
 		}

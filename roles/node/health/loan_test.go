@@ -8,6 +8,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/roles/node/nodestate"
 	"statnet/roles/node/numbered"
 	"statnet/test/must"
 )
@@ -163,7 +164,7 @@ func TestTheTableOfPatchesExplainsAnUnconfirmedSwap(t *testing.T) {
 
 func TestAGatewayWithOnlyFreePatchesIsHealthy(t *testing.T) {
 	for _, isCurrent := range []bool{true, false} {
-		c := &Cluster{Nodes: []Node{{Path: "gateway/gw-1", Health: notCommitted}, {Path: "gateway/gw-2", Health: notCommitted, Remedy: "wait"}}}
+		c := &Cluster{Nodes: []Node{{Path: "gateway/gw-1", Health: nodestate.NotCommittedText}, {Path: "gateway/gw-2", Health: nodestate.NotCommittedText, Remedy: "wait"}}}
 		r := lendingRoster("operator/op-1", nil)
 		r.isCurrent = isCurrent
 		c.Judge(r, &Patches{Patches: []Patch{changed(inStock(7), func(x *Patch) { x.Gateway = "gw-2" })}}, noon)

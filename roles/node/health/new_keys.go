@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"statnet/chain/fsm"
@@ -16,6 +15,7 @@ import (
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/nodestate"
 	"statnet/wire"
 )
 
@@ -80,10 +80,10 @@ func describePending(n Node) (reason, remedy string) {
 		return "it does not report whether it has signed epochs",
 			"install this version of statnet on the machines of " + n.ID() + " and " + n.Detail[attachedTo] + ", and restart them"
 	case n.Importing():
-		return "it is " + importing, ""
+		return "it is " + nodestate.ImportingPrefix, ""
 	case n.CatchingUp != nil:
 		return "it is catching up; statnet status shows how far it is", ""
-	case n.OK(), n.Health == notCommitted:
+	case n.is(nodestate.OK, nodestate.NotCommitted):
 		return epochUnderWay, ""
 	}
 	return cli.Printable(n.Health), n.Remedy
@@ -131,7 +131,7 @@ func ceremonyAfter(lost record.Hash) string {
 
 // WithoutProofKeys returns a server that needs a new ceremony, and whether there is one.
 func (c *Cluster) WithoutProofKeys() (Node, bool) {
-	return c.find(func(n Node) bool { return strings.HasPrefix(n.Health, wire.HealthNoProofKeys) })
+	return c.find(func(n Node) bool { return n.is(nodestate.NoProofKeys) })
 }
 
 // KeyWaits returns what keeps the servers from answering under a collective key that is proven with the ledger's proof keys.
@@ -158,7 +158,7 @@ func (c *Cluster) AskForBackup(ctx context.Context, n *node.Node) *Backup {
 	if nodeconfig.IsOnCoordinator(n.Config.Dir) { // its issuer keeps only deposits
 		return nil
 	}
-	if _, b := c.AskIssuer(ctx, n); b != nil && b.Health != noBackup {
+	if _, b := c.AskIssuer(ctx, n); b.kind() != backupNone {
 		return b
 	}
 	if n.Config.Issuer.On() || !n.IsBesideWard() {

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/chain/samples"
+	"statnet/roles/node/nodestate"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/wire"
@@ -19,7 +20,7 @@ var midEpoch = time.Date(2027, 1, 1, 12, 3, 0, 0, time.UTC)
 
 // saysOfGateway returns the response of a server with a report on the SAMPLEs of gw-1.
 func saysOfGateway(commits string, attached ...string) response {
-	return response{Health: healthy, Attached: attached, Detail: map[string]string{wire.CommitsPrefix + "gw-1": commits}}
+	return response{Health: nodestate.OKText, Attached: attached, Detail: map[string]string{wire.CommitsPrefix + "gw-1": commits}}
 }
 
 func TestNewKeysWaitForAGatewayOnlyIfItCouldLoseAnEpoch(t *testing.T) {
@@ -94,7 +95,7 @@ func TestARestoreIsAdvisedBeforeARemoval(t *testing.T) {
 func TestNewKeysWaitForACollectiveKeyThatIsProvenWithThem(t *testing.T) {
 	l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true})
 	k, _ := l.State.CurrentKey()
-	c := &Cluster{Nodes: []Node{{Path: "server/s1", Role: "server", Health: healthy}, {Path: "server/s2", Role: "server", Health: unreachable}}}
+	c := &Cluster{Nodes: []Node{{Path: "server/s1", Role: "server", Health: nodestate.OKText}, {Path: "server/s2", Role: "server", Health: nodestate.UnreachableText}}}
 	awaited := func() (all []string) {
 		for _, w := range c.KeyWaits(l.State) {
 			all = append(all, w.For)

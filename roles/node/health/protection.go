@@ -15,6 +15,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
+	"statnet/roles/node/nodestate"
 	"statnet/wire"
 )
 
@@ -83,7 +84,7 @@ func (c *Cluster) examineRecordings(ctx context.Context, n *node.Node) {
 		return
 	}
 	issuer := config.RoleOperator + "/" + n.Config.Renew.Issuer
-	if c.Issuer != nil && c.Issuer.Health != unreachable {
+	if c.Issuer != nil && c.Issuer.kind() != nodestate.Unreachable {
 		c.noteHeld(issuer, c.Issuer.backup)
 	}
 	if c.Issuer == nil || len(c.shared) == 0 { // a ward's issuer has said all

@@ -13,6 +13,7 @@ import (
 	"statnet/ecg/ble/bluez"
 	"statnet/roles/node/clock"
 	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/nodestate"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
@@ -58,12 +59,12 @@ var twoOfEachRole = []string{"verifier/v1", "verifier/v2", "server/s1", "server/
 func runningExcept(stopped ...string) (nodes []Node) {
 	for _, path := range twoOfEachRole {
 		role, id, _ := strings.Cut(path, "/")
-		n := Node{Path: path, Role: role, Health: healthy}
+		n := Node{Path: path, Role: role, Health: nodestate.OKText}
 		switch isStopped := slices.Contains(stopped, id); {
 		case isStopped && role == config.RoleGateway:
-			n.Health = notAttached + "s1"
+			n.Health = nodestate.NotAttachedPrefix + "s1"
 		case isStopped:
-			n.Health = unreachable
+			n.Health = nodestate.UnreachableText
 		case role == config.RoleGateway:
 			n.Detail = map[string]string{attachedTo: "s1"}
 		}
@@ -79,7 +80,7 @@ func TestNoRemedyStartsANodeThatRuns(t *testing.T) {
 		"no leader", "halted: disk error", "the collective key is not generated yet", "has no key share of generation 2", "on fire",
 		chain.Updating, chain.DiskNearlyFull, chain.Diverged, chain.Restoring, clock.HealthWrong, clock.HealthStale,
 		wire.HealthTooOld, wire.HealthTooNew, wire.HealthNoLedger, wire.HealthNoAdapter, wire.HealthClockJumped, wire.HealthOldCopy,
-		wire.HealthFullCard, wire.HealthDamagedStore, wire.HealthOldAssignments, suspendedHealth, rivalHealth, importing, notCommitted,
+		wire.HealthFullCard, wire.HealthDamagedStore, wire.HealthOldAssignments, nodestate.SuspendedPrefix, nodestate.RivalPrefix, nodestate.ImportingPrefix, nodestate.NotCommittedText,
 	}
 	for name, c := range map[string]Cluster{
 		"separate machines":   {},
@@ -110,7 +111,7 @@ func TestARemedyNamesTheStoppedNodesThatMatter(t *testing.T) {
 		{"verifier/v1", wire.HealthClockJumped, "start a gateway"},
 		{"server/s1", "the collective key is not generated yet", "start v2, s2, for which s1"},
 		{"gateway/gw-1", wire.HealthNoLedger, "start v2, for which gw-1"},
-		{"gateway/gw-2", notAttached + "s1", "if it runs: read the log of gw-2"},
+		{"gateway/gw-2", nodestate.NotAttachedPrefix + "s1", "if it runs: read the log of gw-2"},
 	} {
 		n := c.Nodes[slices.Index(twoOfEachRole, tt.path)]
 		n.Health = tt.health
@@ -127,16 +128,16 @@ func TestANodeThatRefusesTheCertificateRuns(t *testing.T) {
 
 func TestOnlyAnUnreachableIssuerIsStarted(t *testing.T) {
 	service := nodeconfig.Service{Command: "issuer", ID: "op-1"}
-	must.Equal(t, issuerRemedy(healthy, service), "")
+	must.Equal(t, issuerRemedy(nodestate.OKText, service), "")
 	must.Equal(t, issuerRemedy("on fire", service), service.Log())
-	must.HasPrefix(t, issuerRemedy(unreachable, service), service.Start())
+	must.HasPrefix(t, issuerRemedy(nodestate.UnreachableText, service), service.Start())
 }
 
 func TestALostMachineOfAFoundedClusterIsRestoredFromItsFile(t *testing.T) {
 	founded := filepath.Join(t.TempDir(), nodeconfig.ClusterDir)
 	must.OK(t, os.Mkdir(founded, 0o700))
 	testkit.Write(t, filepath.Join(founded, "ward.yaml"), string(testkit.Read(t, "../../../deploy/study.yaml")))
-	three := append(runningExcept("v2", "s2", "gw-2"), Node{Path: "verifier/v3", Role: config.RoleVerifier, Health: healthy})
+	three := append(runningExcept("v2", "s2", "gw-2"), Node{Path: "verifier/v3", Role: config.RoleVerifier, Health: nodestate.OKText})
 	for _, tt := range []struct {
 		name    string
 		cluster Cluster

@@ -7,6 +7,7 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
+	"statnet/roles/node/nodestate"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/wire"
@@ -16,11 +17,11 @@ func TestAStoppedServerIsTheCauseForAGatewayThatHasNotMoved(t *testing.T) {
 	roster := &config.Cluster{Servers: []config.Server{{ID: "s1"}, {ID: "s2"}}, Gateways: []config.Gateway{{ID: "gw-1", Server: "s1"}, {ID: "gw-2", Server: "s1"}}}
 	c := summarise(roster, map[string]response{
 		"server/s1": {err: errors.New("connection refused")},
-		"server/s2": {NodeStatus: wire.NodeStatus{Health: healthy, Attached: []string{"gw-1"}}},
+		"server/s2": {NodeStatus: wire.NodeStatus{Health: nodestate.OKText, Attached: []string{"gw-1"}}},
 	})
 	must.Equal(t, c.listUnhealthy(), "server/s1 unreachable, gateway/gw-2 unknown: s1 is unreachable")
 	must.Contains(t, c.remedyFor(c.Gateway("gw-2")), "follow the advice for s1, without which gw-2 is not attached; it moves to s2")
-	c.Nodes[1].Health = unreachable
+	c.Nodes[1].Health = nodestate.UnreachableText
 	must.Lacks(t, c.remedyFor(c.Gateway("gw-2")), "s2")
 }
 

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"statnet/internal/cli"
+	"statnet/roles/node/nodestate"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -25,7 +26,7 @@ func sampleCluster() *Cluster {
 		verifier("v1", "Follower", 40, "254"),
 		verifier("v2", "Leader", 41, "253"),
 		{Path: "server/s1", Role: "server", Health: "ok", LedgerSize: 40, Detail: map[string]string{"key_epoch": "1", "openings_left_here": "253", "new": "2", "empty": ""}},
-		{Path: "server/s2", Role: "server", Health: unreachable, Remedy: "start it"},
+		{Path: "server/s2", Role: "server", Health: nodestate.UnreachableText, Remedy: "start it"},
 		{Path: "gateway/gw-1", Role: "gateway", Health: "ok", Committed: "2026-12-22T12:00:00Z", Detail: map[string]string{"attached_to": "s1", "synthetic_patients": "3"}},
 	}}
 }

@@ -2,7 +2,6 @@ package founding
 
 import (
 	"errors"
-	"strings"
 
 	"statnet/config"
 	"statnet/crypto/pki"
@@ -16,15 +15,6 @@ const (
 	neverReady   = "or:    only if the cluster has never been ready, every machine begins again with a new --dir"
 )
 
-// isWaiting reports whether the coordinator has stored the keys, and lacks those of other machines.
-func isWaiting(err error) bool {
-	e, ok := errors.AsType[*wire.Error](err)
-	return ok && e.Code == wire.CodeUnavailable && strings.HasPrefix(e.Text, waitingFor)
-}
-
-// isImpostor reports whether the peer's certificate does not fit the token.
-func isImpostor(err error) bool { return strings.Contains(err.Error(), pki.RefusedPrefix) }
-
 // describeDelay returns the line to show for a failed call that is worth repeating.
 func describeDelay(t *pki.Token, err error) (line string, isTemporary bool) {
 	e, ok := errors.AsType[*wire.Error](err)
@@ -33,7 +23,7 @@ func describeDelay(t *pki.Token, err error) (line string, isTemporary bool) {
 		return "", false
 	case isWaiting(err):
 		return e.Text, true
-	case isImpostor(err):
+	case pki.IsRefusal(err):
 		return "", false
 	}
 	isUnreachable := e.Code == wire.CodeUnavailable || e.Code == wire.CodeDeadline || e.Code == wire.CodeInterrupted
@@ -47,7 +37,7 @@ func (f *Founder) explainRefusal(t *pki.Token, err error) error {
 		return &cli.Error{Code: cli.Usage, Err: err, What: f.Plan.File + ": differs from the coordinator's copy",
 			Cause: "the copies may differ only in patches, and a gateway without the key patients takes them from its patches",
 			Next:  "agree on one file, and repeat the command, or omit -f to join a running cluster, with a new --dir; the token is still valid"}
-	case code == wire.CodeNotAllowed && strings.Contains(err.Error(), afterStart):
+	case isAfterStart(err):
 		return f.lostKeysError(err)
 	case code == wire.CodeNotAllowed:
 		return &cli.Error{Code: cli.NotAuthorised, Err: err, What: "enroll " + f.Machine.Name + ": the coordinator refuses", Cause: err.Error(),
@@ -56,7 +46,7 @@ func (f *Founder) explainRefusal(t *pki.Token, err error) error {
 			After: []string{"or:    if the coordinator has shown a fingerprint, every machine begins again with a new --dir"}}
 	case code == wire.CodeBadAnswer:
 		return dishonestError(err)
-	case isImpostor(err):
+	case pki.IsRefusal(err):
 		return &cli.Error{Code: cli.VerificationFailed, Err: err, What: "VERIFICATION FAILED: coordinator: " + t.Issuer + " is not the one that the token names",
 			Cause: err.Error(), Next: "nothing was sent; check this machine's clock, and ask the coordinator for its current token"}
 	}

@@ -134,6 +134,11 @@ func (r *Registrar) register(i *invitation, join wire.JoinRequest, tlsKey crypto
 // afterStart ends the refusal of other keys once the coordinator has started its nodes. statnet 0.11 matches it.
 const afterStart = ", and the cluster has started"
 
+// isAfterStart reports whether err is that refusal.
+func isAfterStart(err error) bool {
+	return wire.Code(err) == wire.CodeNotAllowed && strings.Contains(err.Error(), afterStart)
+}
+
 func (r *Registrar) otherKeysError(machine string) error {
 	text := machine + " has already used this token with other keys"
 	if r.HasStarted {

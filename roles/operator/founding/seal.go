@@ -18,6 +18,12 @@ import (
 // 0.11 matches it.
 const waitingFor = "waiting for "
 
+// isWaiting reports whether the coordinator has stored the keys, and lacks those of other machines.
+func isWaiting(err error) bool {
+	e, ok := errors.AsType[*wire.Error](err)
+	return ok && e.Code == wire.CodeUnavailable && strings.HasPrefix(e.Text, waitingFor)
+}
+
 // cluster returns the values of cluster.yaml that follow from the plan, the keys and the root.
 func (p *Plan) cluster(keys provision.PublicKeys, root [32]byte) *config.Cluster {
 	c := p.Ward.Cluster(keys.Get)

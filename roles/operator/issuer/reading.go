@@ -50,7 +50,7 @@ func (i *Issuer) isReading() bool {
 // an attempt that ended before they had started.
 func (i *Issuer) backupReport() backup.Report {
 	r := i.keeper.currentReport()
-	isUnstarted := r.Saved.IsZero() && r.Fault == backup.ErrUnconfirmed.Error()
+	isUnstarted := r.Saved.IsZero() && r.Cause() == backup.Unconfirmed
 	if isUnstarted && i.isReading() {
 		r.Fault, r.Tried = "", time.Time{}
 	}

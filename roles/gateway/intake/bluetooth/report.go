@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 )
 
@@ -32,6 +33,11 @@ type PatchReport struct {
 	Encrypted bool   `json:"encrypted"`
 	Unusable  bool   `json:"unusable"` // persists until an operator intervenes
 	State     string `json:"state"`    // in words, with the cause
+}
+
+// NeedsPairing reports whether the patch is unusable until it is paired. The report has that cause only in words.
+func (p PatchReport) NeedsPairing() bool {
+	return p.Unusable && strings.Contains(p.State, "patch pair")
 }
 
 // Write replaces the report in dir. It does not sync, because a report is meaningful only while
