@@ -33,7 +33,7 @@ func TestTheRemedyOfADeadGatewayOfAWardNamesRestore(t *testing.T) {
 		"a trial's gateway":      {Cluster{wardDir: "ward/cluster", shared: []string{dead.Path}}, dead, false},
 		"all on one machine":     {Cluster{localDir: "ward"}, dead, false},
 	} {
-		if got := tt.cluster.remedyFor(tt.gateway); strings.Contains(got, "statnet restore") != tt.want {
+		if got := tt.cluster.remedyFor(tt.gateway); strings.Contains(got, `"Restore a gateway" in docs/backup.md`) != tt.want {
 			t.Errorf("%s: remedy %q, want restore in it: %t", name, got, tt.want)
 		}
 	}
@@ -150,13 +150,12 @@ func TestALostMachineOfAFoundedClusterIsRestoredFromItsFile(t *testing.T) {
 	} {
 		var got []string
 		for _, n := range tt.cluster.Nodes {
-			if remedy := tt.cluster.remedyFor(n); strings.Contains(remedy, "machines/ID.age") {
-				must.Contains(t, remedy, "statnet restore ID.age", "statnet up --restore ID.age --dir DIR")
+			if remedy := tt.cluster.remedyFor(n); strings.Contains(remedy, `"When a machine dies" in docs/backup.md`) {
 				got = append(got, n.ID())
 			}
 		}
 		if !slices.Equal(got, tt.want) {
-			t.Errorf("%s: the file is named for %v, want %v", tt.name, got, tt.want)
+			t.Errorf("%s: the restore is named for %v, want %v", tt.name, got, tt.want)
 		}
 	}
 }
