@@ -109,11 +109,14 @@ func (s *State) checkPolicy(index uint64, b *record.PolicyBody) (*config.Documen
 
 func formatUnix(s uint64) string { return time.Unix(int64(s), 0).UTC().Format(time.RFC3339) } // package record bounds s
 
+// PolicyEnded is the part of the refusal P1 by which a querier recognises an expired policy.
+const PolicyEnded = " ended at "
+
 // Authorise checks a query against the policy in force and the querier's earlier queries, as
 // [State.Step] would now. It does not check signatures, deadlines or keys.
 func (s *State) Authorise(querier string, q *record.Query) (Plan, error) {
 	if p := s.d.Policy; p.To != 0 && s.d.LedgerMS >= p.To*1000 {
-		return Plan{}, refuseByPolicy("P1", "the policy of leaf %d ended at %s", p.Leaf, formatUnix(p.To))
+		return Plan{}, refuseByPolicy("P1", "the policy of leaf %d"+PolicyEnded+"%s", p.Leaf, formatUnix(p.To))
 	}
 	if err := cmp.Or(s.checkAllCounted(q), s.checkPatientsProvable(q)); err != nil {
 		return Plan{}, err

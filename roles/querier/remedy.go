@@ -51,7 +51,7 @@ func (q *Querier) smallCell(rec *record.Query, patients []record.Pseudonym, k ui
 			}
 			results = append(results, earlier.IncludedPatients())
 			if n, _ := disclosure.SmallestCell(results...); uint64(n) < k {
-				refusal = &failure.UsedUp{Query: rec, Whose: q.earlierResult(earlier), Flags: q.flagsOf(rec), Why: fmt.Sprintf(disclosure.SmallCell, n, k)}
+				refusal = &failure.UsedUp{Query: rec, Whose: q.earlierResult(earlier), Flags: q.flagsOf(rec), Why: fmt.Sprintf(disclosure.SmallCell, n, k), IsSmallCell: true}
 				refusal.Earlier, _ = s.Query(earlier.ID)
 				return
 			}

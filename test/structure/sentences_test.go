@@ -26,6 +26,9 @@ var sentenceReaders = []string{
 	"roles/node/health Kind",
 	"roles/node/health kind",
 	"roles/operator/founding isAfterStart",
+	"roles/querier/failure CauseAndAdvice",
+	"roles/querier/failure IsPolicyEnded",
+	"roles/querier/failure WithoutCommand",
 
 	// These read the node's own files.
 	"chain/consensus isApprovalMark",
@@ -121,7 +124,7 @@ func comparesSentence(e, with ast.Expr) bool {
 
 func hasSentence(e ast.Expr) bool {
 	for n := range ast.Preorder(e) {
-		if field, ok := n.(*ast.SelectorExpr); ok && slices.Contains([]string{"Health", "State", "Fault", "Error"}, field.Sel.Name) {
+		if field, ok := n.(*ast.SelectorExpr); ok && slices.Contains([]string{"Health", "State", "Fault", "Reason", "Error"}, field.Sel.Name) {
 			return true
 		}
 	}

@@ -111,7 +111,7 @@ func usedUp(k failure.UsedUp) wording {
 		reason = fmt.Sprintf("%s %s", k.Whose, cmp.Or(k.Why, "has counted some of these patients with other recordings, or would leave too few in a cell"))
 		next = "query a cohort that splits none of the earlier results into small groups"
 		typed = next + orOpen(&k)
-		if !strings.Contains(reason, " in a cell") {
+		if k.Why != "" && !k.IsSmallCell {
 			next, typed = otherPatients, otherPatients+orOpen(&k)
 			if k.Query.Window() != earlier.Window() && hasWindow(k.Flags) {
 				typed = "query the window of that result: " + queryCommand(withWindowOf(earlier, k.Flags))

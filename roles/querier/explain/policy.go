@@ -35,10 +35,10 @@ func aboutPolicy(kind failure.Kind, _ error) wording {
 		return policyRefusal(k)
 	case failure.TooFewOthers:
 		w := policyRefusal(failure.PolicyRefusal{Refusal: k.Refusal})
-		cause, next, hasAdvice := strings.Cut(toQuerier.Replace(k.Reason), ": ")
-		w.page.What, w.page.Cause = cmp.Or(report.Capitalise(cause), w.page.What), ""
-		if hasAdvice {
-			return w.advising(next)
+		cause, advice := k.CauseAndAdvice()
+		w.page.What, w.page.Cause = cmp.Or(report.Capitalise(toQuerier.Replace(cause)), w.page.What), ""
+		if advice != "" {
+			return w.advising(toQuerier.Replace(advice))
 		}
 		return w
 	case failure.StaysRefused:
@@ -112,14 +112,11 @@ var pageRules = map[string]Text{
 	"P9": {What: "This is about a time of which nothing is proven", Next: "query a later time"},
 }
 
-// policyEnded is part of the ledger's refusal P1 under a policy that has expired.
-const policyEnded = " ended at "
-
 func policyRefusal(k failure.PolicyRefusal) wording {
 	page, isKnown := pageRules[k.Rule]
 	w := wording{Text{What: k.Operation + ": refused by policy", Cause: reasonOf(k.Refusal), Next: page.Next}, page}
 	switch lacksRule := k.Rule == "P1" || k.Rule == "P2"; {
-	case k.Rule == "P1" && strings.Contains(k.Reason, policyEnded):
+	case k.IsPolicyEnded():
 		w.page.What = "The access policy has expired"
 		w = w.advising("ask an operator to have the policy renewed")
 	case lacksRule && k.Grant != nil:
@@ -138,8 +135,7 @@ func policyRefusal(k failure.PolicyRefusal) wording {
 		w.terminal.Next = "query more patients or another time; statnet status shows whether every gateway is online"
 		fallthrough
 	case k.Rule == "P0", k.Rule == "P9":
-		cause, _, _ := strings.Cut(k.Reason, " (statnet")
-		w.page.Cause = report.Capitalise(toQuerier.Replace(cause))
+		w.page.Cause = report.Capitalise(toQuerier.Replace(k.WithoutCommand()))
 	case !isKnown: // a newer verifier knows more rules
 		w.terminal.Next = suggest(k.Allowed)
 		w.page = Text{What: "The policy refuses this query", Cause: w.terminal.Cause, Next: askForPermission}

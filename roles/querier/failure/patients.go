@@ -29,9 +29,11 @@ type UsedUp struct {
 	Ended   *fsm.Query // the query, if it was registered and ended as too close
 	Earlier *fsm.Query
 	Whose   report.EarlierResult
-	Why     string   // continues a sentence that begins with the earlier result; "" if the reason is not known
-	Instead *Instead // nil if the earlier result restricts every time of these patients
-	Flags   Flags
+	Why     string // continues a sentence that begins with the earlier result; "" if the reason is not known
+
+	IsSmallCell bool     // Why is a cell with too few patients
+	Instead     *Instead // nil if the earlier result restricts every time of these patients
+	Flags       Flags
 }
 
 // SeveralCohorts is an audited query of the statistic patients that names none of several granted cohorts.

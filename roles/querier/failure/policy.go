@@ -1,6 +1,7 @@
 package failure
 
 import (
+	"strings"
 	"time"
 
 	"statnet/chain/fsm"
@@ -46,7 +47,24 @@ type RuleChange struct {
 type Refusal struct {
 	Operation string // "plan the query" or "register the query"
 	Rule      string // the policy code, such as "P3"; empty if the policy is not the cause
-	Reason    string // the verifier's text
+	Reason    string // the verifier's text, which only the methods of Refusal search
+}
+
+// IsPolicyEnded reports whether the cause is a policy that has expired.
+func (r Refusal) IsPolicyEnded() bool {
+	return r.Rule == "P1" && strings.Contains(r.Reason, fsm.PolicyEnded)
+}
+
+// CauseAndAdvice splits the reason at its first colon. The advice may be empty.
+func (r Refusal) CauseAndAdvice() (cause, advice string) {
+	cause, advice, _ = strings.Cut(r.Reason, ": ")
+	return cause, advice
+}
+
+// WithoutCommand returns the reason without the command that it may cite in brackets.
+func (r Refusal) WithoutCommand() string {
+	reason, _, _ := strings.Cut(r.Reason, " (statnet")
+	return reason
 }
 
 // NotEnrolled is a query whose signer the ledger does not know as a querier.
