@@ -1,7 +1,6 @@
 package node
 
 import (
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -102,15 +101,13 @@ func (r Remedies) ForLostVerifier() string {
 		return meanwhile + "Keep " + r.Node.DataDir + " as evidence, and " + r.replacement()
 	}
 	makeBackup := nodeconfig.UpWith(ward, "--backup-to DIR") + ", with another disk or a NAS at DIR"
-	// A verifier that cannot open its ledger does not know the present roster.
-	otherwise := ". Only if step 1 says that a verifier runs on a machine of its own, " + r.replacement()
 	switch dir, err := nodeconfig.BackupDirOf(ward); {
 	case err != nil: // each service of a ward can read only its own folder
-		return meanwhile + "If the ward has no backup, first run " + makeBackup + ". Restore this computer from its backup in DIR: " + restoreSteps(ward, "DIR") + otherwise
+		return meanwhile + "If the ward has no backup, run " + makeBackup + ". If it has one in DIR, " + rehearsal(ward, "DIR")
 	case dir == "":
-		return meanwhile + "Make a backup: " + makeBackup + ". Then restore this computer from it: " + restoreSteps(ward, "DIR") + otherwise
+		return meanwhile + "Make a backup: " + makeBackup + inPlace
 	default:
-		return meanwhile + "Restore this computer from its backup: " + restoreSteps(ward, cli.QuotePath(dir)) + otherwise
+		return meanwhile + "To restore this computer from its backup, " + rehearsal(ward, cli.QuotePath(dir))
 	}
 }
 
@@ -139,11 +136,11 @@ func (r Remedies) fromEarlierBackup() string {
 	otherwise := ". Only if no backup can restore this computer, " + r.replacement()
 	switch dir, err := nodeconfig.BackupDirOf(ward); {
 	case err != nil:
-		return "restore this computer from its backup in DIR: " + restoreSteps(ward, "DIR") + otherwise
+		return "restore this computer from its backup in DIR. First " + rehearsal(ward, "DIR") + otherwise
 	case dir == "":
 		return r.replacement()
 	default:
-		return "restore this computer from its backup: " + restoreSteps(ward, cli.QuotePath(dir)) + otherwise
+		return "restore this computer from its backup. First " + rehearsal(ward, cli.QuotePath(dir)) + otherwise
 	}
 }
 
@@ -196,22 +193,10 @@ func (r Remedies) restorableWard() string {
 	return ""
 }
 
-// restoreSteps lists the steps that replace a ward's folder by its backup.
-func restoreSteps(ward, backup string) string {
-	former := ward + ".damaged"
-	for i := 2; exists(former); i++ { // mv would move the ward into it
-		former = fmt.Sprintf("%s.damaged-%d", ward, i)
-	}
-	steps := []string{
-		nodeconfig.UpWith(ward, "--restore "+backup+" --check") + ", and go on only if the computer would return",
-		nodeconfig.StopWard(ward),
-		nodeconfig.Sudo(ward) + "mv " + cli.QuotePath(ward) + " " + cli.QuotePath(former),
-		nodeconfig.UpWith(ward, "--restore "+backup),
-		"move any doctor's folder back from " + filepath.Join(former, nodeconfig.ClusterDir) + ", and keep the rest",
-		"set up the notices and the desk again, beginning with the watch's URL files and the rooms' names.json, which are in " + filepath.Join(former, nodeconfig.OperatorLink, "data"),
-	}
-	for i, step := range steps {
-		steps[i] = fmt.Sprintf("(%d) %s", i+1, step)
-	}
-	return strings.Join(steps, "; ")
+// inPlace ends the first step of a ward's restore. The later steps are safe only in the manual's order.
+const inPlace = `. The other steps are in docs/backup.md, "Restore a ward's computer in place"`
+
+// rehearsal returns the first step of replacing a ward's folder by its backup, which changes nothing.
+func rehearsal(ward, backup string) string {
+	return "rehearse the restore: " + nodeconfig.UpWith(ward, "--restore "+backup+" --check") + inPlace
 }

@@ -81,23 +81,20 @@ func TestALostVerifierOfAWardReturnsByARestore(t *testing.T) {
 	t.Parallel()
 	c := newComputer(t)
 	ward := cli.QuotePath(c.dir)
-	steps := func(backup, former string) []string {
-		return []string{"statnet up --restore " + backup + " --check --dir " + ward, "stop statnet up", "mv " + ward + " " + cli.QuotePath(c.dir+former),
-			"statnet up --restore " + backup + " --dir " + ward, "notices and the desk"}
-	}
-	inOrder(t, c.ForLostVerifier(), append([]string{"carry on meanwhile", "Make a backup: statnet up --backup-to DIR"}, steps("DIR", ".damaged")...)...)
+	const manual = `docs/backup.md, "Restore a ward's computer in place"`
+	inOrder(t, c.ForLostVerifier(), "carry on meanwhile", "Make a backup: statnet up --backup-to DIR", manual)
+	must.Lacks(t, c.ForLostVerifier(), "--restore")
 
 	testkit.Edit(t, c.operator, func(text []byte) []byte { return append(text, "backup_dir: /mnt/nas\n"...) })
-	must.OK(t, os.Mkdir(c.dir+".damaged", 0o700))
 	for _, name := range []string{"raft.db", "signer.journal", "signer-0123abcd.journal"} {
 		remedy := c.ForDamage(filepath.Join(c.Node.DataDir, name))
-		inOrder(t, remedy, append([]string{"carry on meanwhile"}, steps("/mnt/nas", ".damaged-2")...)...)
+		inOrder(t, remedy, "carry on meanwhile", "statnet up --restore /mnt/nas --check --dir "+ward, manual)
 		must.Lacks(t, remedy, "--backup-to")
-		inOrder(t, remedy, "notices and the desk", "runs on a machine of its own", "token create") // as a roster that is not known here may have it
+		must.Lacks(t, remedy, "mv ")
 	}
 
 	must.OK(t, os.Remove(c.operator)) // which a verifier's service cannot read
-	inOrder(t, c.ForLostVerifier(), append([]string{"has no backup, first run statnet up --backup-to DIR"}, steps("DIR", ".damaged-2")...)...)
+	inOrder(t, c.ForLostVerifier(), "has no backup, run statnet up --backup-to DIR", "statnet up --restore DIR --check", manual)
 }
 
 func TestNoRestoreIsAdvisedThatWouldBeRefused(t *testing.T) {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Damages a verifier's raft.db on a ward's computer with a real systemd (machines.sh), and runs the commands of the
-# remedy that doctor prints, until a notice arrives again. Needs root.
+# Damages a verifier's raft.db on a ward's computer with a real systemd (machines.sh), and follows the remedy that
+# doctor prints and the section that it cites, until a notice arrives again. Needs root.
 #   remedy.sh PACKAGE.deb MANUAL.md
 set -euo pipefail
 trap "exit 130" INT TERM # which process 1 would ignore
@@ -47,8 +47,11 @@ remedy() {
 		jq --exit-status --raw-output '.[] | select(.found | contains("raft.db is damaged")) | .next'
 }
 
-# command_of N prints the command of the remedy's Nth step.
-command_of() { sed -E "s/.*\($1\) ([^,;]*).*/\1/" "$base/remedy"; }
+# in_place N prints the Nth block of the section that the remedy cites.
+in_place() { block "Restore a ward's computer in place" "$1" | sed 's/^ *//'; }
+
+# rehearsal prints the remedy's command.
+rehearsal() { grep -o 'sudo statnet up --restore [^ ]* --check' "$base/remedy"; }
 
 step "a ward with notices and without a backup"
 sed -n '/^```yaml/,/^```$/{/^```$/q; /^```/!p}' "$manual" | sed 's/192.168.1.10/10.78.0.1/' > "$base/homes/home/ward.yaml"
@@ -77,14 +80,13 @@ ward_passphrase=$(passphrase)
 on gw-1 "$(block 'Back up the gateway' 1)" > /dev/null
 await remedy
 tee "$base/remedy" < "$base/said"
-await on home "echo $ward_passphrase | $(command_of 1)"
+await on home "echo $ward_passphrase | $(rehearsal)"
 says 'The computer would return'
-on home "$(command_of 2); $(command_of 3)"
-on home "echo $ward_passphrase | $(command_of 4)" | tee "$base/said"
+on home "$(in_place 2 | head -n 2)"
+on home "echo $ward_passphrase | $(in_place 2 | tail -n 1)" | tee "$base/said"
 says 'No record is lost' > /dev/null
-on home "sudo mv $ward.damaged/cluster/dr-a $ward/cluster"
-inside home test -e "$(sed -E 's/.*which are in ([^ ]*)\. .*/\1/' "$base/remedy")/nurses.url"
-grep -q names.json "$base/remedy" || fail "the remedy leaves the rooms behind"
+on home "$(in_place 3)"
+inside home test -e $ward.damaged/operator/data/nurses.url
 set_up_notices after
 inside home systemctl is-enabled --quiet statnet-ward-notify@op-1
 
@@ -93,6 +95,6 @@ await on home "sudo statnet status"
 grep -e '^backup' -e '^All' "$base/said"
 await sums
 cmp "$base/said" "$base/before" || fail "the sums have changed"
-await on home "echo $ward_passphrase | $(command_of 1)"
+await on home "echo $ward_passphrase | $(rehearsal)"
 says 'The rehearsal has passed'
 step "all as the remedy says"
