@@ -122,14 +122,6 @@ func UpWith(ward, flags string) string {
 	return up + " --dir " + cli.QuotePath(ward)
 }
 
-// StopWard says how to stop all processes of the ward in a folder.
-func StopWard(ward string) string {
-	if isSystemWard(ward) && SystemdRuns() {
-		return "sudo systemctl stop 'statnet-ward-*'"
-	}
-	return "stop statnet up, and any notify or dashboard on this computer"
-}
-
 // Sudo returns what must precede a command that reads the folders of a ward's nodes.
 func Sudo(ward string) string {
 	if isSystemWard(ward) {
