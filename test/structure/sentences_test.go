@@ -82,6 +82,8 @@ func TestWhatCountsAsSearchingASentence(t *testing.T) {
 		`n.Health == a`:                                 true,
 		`"ended" != p.State`:                            true,
 		`text == backup.ErrAhead.Error()`:               true,
+		`strings.Contains(k.Reason, a)`:                 true,
+		`k.Reason == "erased"`:                          false,
 		`err.Error() != logged`:                         false,
 		`r.Fault == ""`:                                 false,
 		`t.State == failed`:                             false,
@@ -111,9 +113,10 @@ func searchesSentence(n ast.Node) bool {
 }
 
 // comparesSentence allows a comparison with a variable, which notices a change, and with a typed State.
+// A Reason that is compared whole is a code.
 func comparesSentence(e, with ast.Expr) bool {
 	if literal, ok := with.(*ast.BasicLit); ok {
-		return literal.Kind == token.STRING && literal.Value != `""` && hasSentence(e)
+		return literal.Kind == token.STRING && literal.Value != `""` && finalName(e) != "Reason" && hasSentence(e)
 	}
 	if call, ok := e.(*ast.CallExpr); ok {
 		method, ok := call.Fun.(*ast.SelectorExpr)
