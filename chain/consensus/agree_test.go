@@ -21,6 +21,7 @@ import (
 // refused records, with restarts and snapshot restores in between. Every node
 // must end with the state that a replay of the leaves gives.
 func TestAllAgree(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	rounds := 4
 	if level.Long {

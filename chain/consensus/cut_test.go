@@ -153,6 +153,7 @@ func (c heldConn) Write(data []byte) (int, error) {
 // TestACutDoesNotWaitForItsRecord keeps a QUERY from the followers. The leader must store its CUT and
 // append it behind the QUERY, but may apply neither.
 func TestACutDoesNotWaitForItsRecord(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	nonce := [16]byte([]byte("a nonce to watch"))
 	held, release := context.WithCancel(t.Context())
@@ -262,6 +263,7 @@ func TestOnlyALedgerWithBarriersHasTheLongCommitTimeout(t *testing.T) {
 // TestAPendingChangeOfVerifiersDoesNotHoldUpTheUpgrade checks that only a ledger that awaits its
 // upgrade is filled up to the change's size.
 func TestAPendingChangeOfVerifiersDoesNotHoldUpTheUpgrade(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	for protocol, isFilled := range map[int]bool{fsm.Version: false, fsm.Version - 1: true} {
 		h := started(t, fsmtest.Options{Protocol: protocol}, nil)

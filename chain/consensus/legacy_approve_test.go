@@ -15,6 +15,7 @@ import (
 	"statnet/chain/internal/ledgertest"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -124,6 +125,7 @@ func TestNobodyApproves(t *testing.T) {
 // TestChangeOfVerifiersWaits checks that the older builds must complete a
 // pending roster change first.
 func TestChangeOfVerifiersWaits(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	u := newUpdating(t)
 	u.start()
@@ -184,6 +186,7 @@ func TestFirstValidEntryCounts(t *testing.T) {
 // TestTooFewToBegin has three of five verifiers elect a leader, although four
 // must approve. Only that leader's requests are approved.
 func TestTooFewToBegin(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	h := newHarness(t, fsmtest.Options{Verifiers: 5, Quorum: 4, Protocol: fsm.BatchVersion}, looseState)
 	h.start("v1", "v2", "v3")

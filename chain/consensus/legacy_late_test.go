@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"statnet/chain/internal/ledgertest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -60,6 +61,7 @@ func (h *harness) putBack(id, dir string) {
 
 // TestReplacedBefore covers a v1 that missed the replacement of v4 by v5 before the upgrade.
 func TestReplacedBefore(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	u := newUpdating(t)
 	before := testkit.Copy(t, u.path("v1"))
@@ -74,6 +76,7 @@ func TestReplacedBefore(t *testing.T) {
 // and withholds the leaves that the others have signed. It must transfer
 // leadership.
 func TestLeaderWithoutLeaves(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	u := newUpdating(t)
 	u.leaveBehind()

@@ -11,6 +11,7 @@ import (
 	"statnet/chain/internal/ledger"
 	"statnet/chain/record"
 	"statnet/chain/signer"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -116,6 +117,7 @@ func TestStoppedWhileApproving(t *testing.T) {
 // can upgrade to it without any peer. v1 has signed more than is cosigned, but
 // less than the others.
 func TestApproverKeepsTheLeaves(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	u := newUpdating(t)
 	first, second := u.cutBy("v1"), u.cutBy("v1")

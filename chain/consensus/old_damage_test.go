@@ -14,6 +14,7 @@ import (
 	"statnet/chain/merkle"
 	"statnet/internal/disk"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -21,6 +22,7 @@ import (
 // TestDamageThatAStartMissesEndsInARepair damages what only a later read touches. The verifier must stop without
 // calling itself diverged, name the remedy at every start, and take part again after it.
 func TestDamageThatAStartMissesEndsInARepair(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	h := newHarness(t, fsmtest.Options{}, ledger.RealState)
 	h.start()
@@ -69,6 +71,7 @@ func TestDamageThatAStartMissesEndsInARepair(t *testing.T) {
 // TestADamagedCutStopsTheLeader damages the stored CUT while the verifier runs. It can post no further CUT, so it must
 // stop and name the file, and a repair must bring it back.
 func TestADamagedCutStopsTheLeader(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	h, _ := worked(t, nil)
 	file := filepath.Join(h.path("v4"), "ledger.db")

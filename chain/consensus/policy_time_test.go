@@ -16,6 +16,7 @@ import (
 // TestAMoveAfterAnOutageKeepsTheNight lets eight hours pass without a CUT, in which the gateways record. p-0001 is
 // then moved. Her stay at gw-1 must include those hours, or the POLICY must wait.
 func TestAMoveAfterAnOutageKeepsTheNight(t *testing.T) {
+	level.SkipIfQuick(t)
 	const night = 8 * 3600_000
 	restart := func(h *harness) {
 		h.stopAll()
@@ -65,6 +66,7 @@ func TestAMoveAfterAnOutageKeepsTheNight(t *testing.T) {
 // TestANewLeaderRenewsTheTime restarts an idle cluster after a night. Gateways cannot commit to that night
 // before ledger time has reached it.
 func TestANewLeaderRenewsTheTime(t *testing.T) {
+	level.SkipIfQuick(t)
 	h := newHarness(t, fsmtest.Options{}, ledger.RealState)
 	h.start()
 	h.cosigned(2)

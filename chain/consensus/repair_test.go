@@ -18,6 +18,7 @@ import (
 	"statnet/chain/internal/ledger"
 	"statnet/chain/internal/ledgertest"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -83,6 +84,7 @@ var corrupt = []struct {
 // own votes or signatures is refused with the file's name. All other damage is
 // detected and repaired from the peers.
 func TestCorruption(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	for _, setup := range []struct {
 		name string

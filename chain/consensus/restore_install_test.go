@@ -16,6 +16,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/disk"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -52,6 +53,7 @@ func unchanged(n *Node, size uint64) bool {
 // TestRestored checks that a snapshot's leaves are installed atomically. A
 // download resumes an earlier one, and discards it if it leads to another root.
 func TestRestored(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	other, otherID := ledgertest.Asking(t, 2)
 	other.Settle(otherID, other.Replies(otherID))

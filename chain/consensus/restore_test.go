@@ -12,6 +12,7 @@ import (
 	"statnet/chain/merkle"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -39,6 +40,7 @@ func behind(t *testing.T) *harness {
 // snapshot that only a stopped node could confirm. The leader must not fill its
 // log with retries, and must continue when that node returns.
 func TestLogThatNobodyConfirms(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	h := started(t, fsmtest.Options{Verifiers: 3, Quorum: 3}, func(c *Config) { eager(c); c.tuning.pending = 8 })
 	h.write("v1", 0)
@@ -71,6 +73,7 @@ func (h *harness) compacted(index uint64) {
 // leaves, although one peer is Byzantine and restore.db is damaged. It must
 // then sign again and restart cleanly.
 func TestRestore(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	h := behind(t)
 	lie, calls := liars["another leaf"].counted()

@@ -6,6 +6,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 )
 
 // oneCommitment is an index in which every patient has committed to one epoch.
@@ -18,6 +19,7 @@ func (oneCommitment) Newest(record.Pseudonym, uint64, uint64) fsm.Link {
 // TestARestoredStateKeepsItsCommitments gives a verifier its index as roles/verifier does, and then a Raft snapshot.
 // Without the index it takes every chain for empty, and so every honest SAMPLE and proven ANSWER for invalid.
 func TestARestoredStateKeepsItsCommitments(t *testing.T) {
+	level.SkipIfQuick(t)
 	h := behind(t)
 	chain := fsm.ChainID{Patient: record.PseudonymOf(h.cluster.Name, "p-0001"), Span: record.Span{To: record.Always}}
 	head := func(n *Node) (l fsm.Link) {

@@ -13,6 +13,7 @@ import (
 	"statnet/chain/internal/ledgertest"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -21,6 +22,7 @@ import (
 // unreferenced blobs after eight days, and a key's blobs never. A newer
 // reference keeps a blob alive.
 func TestOldBlobsGo(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	const day = 24 * 3600_000
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true})

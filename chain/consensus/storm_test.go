@@ -12,6 +12,7 @@ import (
 
 	"statnet/chain/internal/ledgertest"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -20,6 +21,7 @@ import (
 // wait for acknowledgements, again and again. Nothing acknowledged may be lost
 // or moved. Snapshots are taken all the time, which test/chaos cannot have.
 func TestStorm(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	const rounds = 3
 	h := newHarness(t, stormCluster, looseState)
@@ -38,6 +40,7 @@ func TestStorm(t *testing.T) {
 // TestRestartsAfterACut takes a path that TestStorm takes only by chance: a state snapshot is due,
 // and the newest leaf is one that [looseState] passes on to the real state machine.
 func TestRestartsAfterACut(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	h := newHarness(t, stormCluster, looseState)
 	for day := range uint64(2) {

@@ -12,6 +12,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -31,6 +32,7 @@ func olderBuild(c *config.Cluster) (*fsm.State, ledger.StepFunc) {
 // protocol version, keep all earlier leaves, do not diverge, and continue after
 // their update.
 func TestBuildTooOld(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	h := newHarness(t, fsmtest.Options{}, looseState)
 	h.start("v1", "v2", "v3")

@@ -13,6 +13,7 @@ import (
 	"statnet/chain/internal/ledgertest"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -119,6 +120,7 @@ func TestNewVerifier(t *testing.T) {
 // machine with a new disk. Raft allows an address only once, so the old
 // verifier is removed before the new one is added.
 func TestNewVerifierAtAnAddressThatWasAnothers(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	h := newHarness(t, fsmtest.Options{}, looseState)
 	gone, _ := h.cluster.Verifier("v4")

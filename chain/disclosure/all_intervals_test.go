@@ -6,12 +6,14 @@ import (
 
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // TestAllIntervalsChangeNoPlan runs a variance, its repeat, and a longer one that would isolate an hour
 // of one patient. Whichever of them has all=1, each gets the gaps and squares that it gets without.
 func TestAllIntervalsChangeNoPlan(t *testing.T) {
+	level.SkipIfQuick(t)
 	inBothModes(t, "every order", func(t *testing.T, proofs bool) {
 		run := func(all ...bool) (outcomes []string) {
 			c := newCluster(t, fsmtest.Options{Proofs: proofs, Gateways: 3, Patients: 2})

@@ -6,12 +6,14 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // TestOneQueryLiftsTheRestriction follows a cohort-only querier after the upgrade to version 6. A day
 // that was released without proofs cannot be divided until a new result has contained all of it.
 func TestOneQueryLiftsTheRestriction(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, lift := range []bool{false, true} {
 		w := newSlidingCluster(t, fsmtest.Options{Gateways: 3, Patients: 3, Protocol: 5}, "", 1)
 		w.record(24)

@@ -9,6 +9,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -119,6 +120,7 @@ func (s *changingStudy) query(by, cohort string, hours int) (patients []int, isR
 }
 
 func TestEveryCellHasTenPatients(t *testing.T) {
+	level.SkipIfQuick(t)
 	inBothModes(t, "seeded", func(t *testing.T, proofs bool) {
 		overlaps, accepted := 0, 0
 		for seed := range uint64(12) {

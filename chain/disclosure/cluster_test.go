@@ -12,6 +12,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -78,7 +79,12 @@ func variance() stat.Spec { return stat.Spec{Statistic: stat.Variance, Signal: s
 func inBothModes(t *testing.T, name string, f func(t *testing.T, proofs bool)) {
 	t.Helper()
 	for _, proofs := range []bool{true, false} {
-		t.Run(fmt.Sprintf("%s/proofs=%t", name, proofs), func(t *testing.T) { f(t, proofs) })
+		t.Run(fmt.Sprintf("%s/proofs=%t", name, proofs), func(t *testing.T) {
+			if !proofs {
+				level.SkipIfQuick(t)
+			}
+			f(t, proofs)
+		})
 	}
 }
 

@@ -7,12 +7,14 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // TestAPlanFitsItsAnswers passes 100 patients an hour through one gateway. A query that the gateway
 // could not answer is refused when it is planned.
 func TestAPlanFitsItsAnswers(t *testing.T) {
+	level.SkipIfQuick(t)
 	const beds, hours = 100, fsm.MaxOpened/100 + 1
 	w := fsmtest.NewWard(fsmtest.Keyed(t, fsmtest.Options{Proofs: true, Gateways: 1, Patients: 3}))
 	w.Cut(3600_000 - w.NowMS%3600_000)

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -49,6 +50,7 @@ func (c *cluster) patientsIn(by, cohort, purpose string) int {
 // TestADoctorRemembersARemovedCohort splits a ward of six into two halves. The doctor treats p-0001 and
 // p-0002, and has a result about the whole ward. A result about the other half would give her p-0003.
 func TestADoctorRemembersARemovedCohort(t *testing.T) {
+	level.SkipIfQuick(t)
 	const rule = "querier: dr-a, patients: [p-0001, p-0002], min_cohort: 3, purpose: clinical, cohorts: "
 	whole := "{id: ward-a, patients: [" + idsFrom(1, 6) + "]}"
 	halves := "{id: east, patients: [" + idsFrom(1, 3) + "]}, {id: west, patients: [" + idsFrom(4, 6) + "]}"

@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"statnet/test/level"
 )
 
 const epochs, k = 36, 3
@@ -13,6 +15,7 @@ const epochs, k = 36, 3
 // stable when it is planned again, even against a part of the history. As a control, the adversary
 // must succeed in most worlds without disclosure control.
 func TestNobodyIsGivenAway(t *testing.T) {
+	level.SkipIfQuick(t)
 	const worlds = 100
 	opened, shown, without, withAll := 0, 0, 0, 0
 	for seed := range uint64(worlds) {

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -191,6 +192,7 @@ policy: [{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], p
 // TestOldSuppressionIsByTheHour checks that suppressing whole hours, where gateways keep no finer sums,
 // isolates no patient either. One patient alone has recorded behind the end of the first window.
 func TestOldSuppressionIsByTheHour(t *testing.T) {
+	level.SkipIfQuick(t)
 	inBothModes(t, "", func(t *testing.T, proofs bool) {
 		w := newSlidingCluster(t, fsmtest.Options{Proofs: proofs, Gateways: 3, Patients: 3}, "", 1)
 		for i := range w.worn {

@@ -7,13 +7,15 @@ import (
 
 	"statnet/chain/record"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestResearchHasNoResultWithoutAGateway(t *testing.T) {
 	const care = ", {querier: dr-a, statistics: [mean], signals: [rr], cohorts: [all], min_cohort: 10, purpose: clinical}"
-	for name, reply := range map[string]record.AnswerOutcome{"offline": record.Answered, "early": record.DeclinedImporting,
-		"a short window": record.DeclinedWindow, "no budget": record.DeclinedBudget, "no data": record.DeclinedNoData} {
+	replies := map[string]record.AnswerOutcome{"offline": record.Answered, "early": record.DeclinedImporting,
+		"a short window": record.DeclinedWindow, "no budget": record.DeclinedBudget, "no data": record.DeclinedNoData}
+	for name, reply := range level.Cases(t, replies, "offline") {
 		inBothModes(t, name, func(t *testing.T, proofs bool) {
 			c := newStudy(t, proofs, care, func(int) []int { return []int{4, 3, 2} })
 			outcomeOf := func(spec stat.Spec, purpose string, hour int) record.Outcome {

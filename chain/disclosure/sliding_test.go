@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -183,6 +184,7 @@ func TestDifferencingWithoutProofs(t *testing.T) {
 // gains patients whom the doctor may not name, cannot isolate the newcomers by subtracting the
 // other patients' data.
 func TestNewcomersAreHidden(t *testing.T) {
+	level.SkipIfQuick(t)
 	inBothModes(t, "", func(t *testing.T, proofs bool) {
 		w := newSlidingCluster(t, fsmtest.Options{Proofs: proofs, Gateways: 3, Patients: 3}, "", 2)
 		w.policy(6, patientList(6))

@@ -7,6 +7,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -59,6 +60,7 @@ func TestAllIntervalsCoverAtMost35Days(t *testing.T) {
 }
 
 func TestTheUpgradeWidensNoAuditedGrant(t *testing.T) {
+	level.SkipIfQuick(t)
 	const cohort = "cohorts: [ward-a], "
 	for name, tt := range map[string]struct {
 		rules   []string

@@ -8,6 +8,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -137,6 +138,7 @@ func TestAnAnswerStatesItsOmissions(t *testing.T) {
 
 // TestATallyListsUnsummedSegments has one of a moved patient's two gateways stay silent.
 func TestATallyListsUnsummedSegments(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := movedWard(t, fsmtest.Options{Proofs: true})
 	her := w.Pseudonym("p-0001")
 	q := w.ask(fsmtest.Colleague, 0, 120)
@@ -161,6 +163,7 @@ func TestATallyListsUnsummedSegments(t *testing.T) {
 
 // TestACellCountsAMovedPatientOnce checks a cell in which she has heartbeats at two gateways.
 func TestACellCountsAMovedPatientOnce(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, proofs := range []bool{false, true} {
 		w := newTimedWard(t, fsmtest.Options{Proofs: proofs})
 		if w.cutAt(92); proofs {

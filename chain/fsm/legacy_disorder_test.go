@@ -8,6 +8,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/config"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/property"
 )
@@ -74,6 +75,7 @@ func both(r *rapid.T, s, other *fsm.State, index uint64, leaf []byte) (accepted 
 // TestOlderLeavesInDisorder checks that shuffled legacy leaves cause no panic, and that a state
 // that receives only the accepted ones and is restored in between ends up equal.
 func TestOlderLeavesInDisorder(t *testing.T) {
+	level.SkipIfQuick(t)
 	all := []older{readOlder(t, "rules-1-proofs"), readOlder(t, "rules-4")}
 	property.Check(t, func(r *rapid.T) {
 		o := rapid.SampledFrom(all).Draw(r, "ledger")

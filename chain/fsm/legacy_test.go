@@ -16,6 +16,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -49,6 +50,9 @@ func TestOlderLedgers(t *testing.T) {
 	for _, file := range files {
 		name := strings.TrimSuffix(filepath.Base(file), ".txt")
 		t.Run(name, func(t *testing.T) {
+			if name != "rules-1" && name != "rules-4-proofs" { // the oldest and the newest
+				level.SkipIfQuick(t)
+			}
 			want := testkit.Read(t, file)
 			cluster, leaves := olderLedger(t, name)
 			l := fsmtest.Continue(t, cluster, leaves)

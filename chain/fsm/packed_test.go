@@ -11,6 +11,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -80,6 +81,7 @@ func TestPackingLosesNothing(t *testing.T) {
 
 // TestPackedTrendsExpire follows a state that was adopted by an owner without an archive.
 func TestPackedTrendsExpire(t *testing.T) {
+	level.SkipIfQuick(t)
 	l, ids := watched(t, 2)
 	s := fsm.New(l.Cluster)
 	s.Adopt(l.Restored())

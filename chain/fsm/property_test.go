@@ -10,6 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/property"
 )
 
@@ -96,6 +97,7 @@ func postTallies(l *fsmtest.Ledger, id record.Hash, n int) {
 // state. The sequences must reach every phase of a query, with every possible number of TALLYs, and
 // start a key generation.
 func TestAnyHistory(t *testing.T) {
+	level.SkipIfQuick(t)
 	reached := map[string]bool{}
 	begin := withProofs(t)
 	id := begin.Ask(begin.QueryRecord())

@@ -8,6 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -68,6 +69,7 @@ func fifth(size uint64) record.RosterBody {
 // ledger continues, open queries end, one with an accepted sum counts as released, and checkpoints
 // get a new origin.
 func TestProtocol5Begins(t *testing.T) {
+	level.SkipIfQuick(t)
 	cluster, leaves := olderLedger(t, "rules-4") // ends with the ROSTER that starts protocol version 5
 	l := fsmtest.Continue(t, cluster, leaves[:len(leaves)-1])
 	queries, now := l.State.OpenQueries(), l.State.Verifiers()

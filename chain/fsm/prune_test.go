@@ -7,6 +7,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 )
 
 const oneDay = 86_400_000
@@ -14,6 +15,7 @@ const oneDay = 86_400_000
 // TestForgottenIsRefused checks that a record is refused when it is resent after its idempotency
 // key was pruned.
 func TestForgottenIsRefused(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, proofs := range []bool{false, true} {
 		l := fsmtest.Keyed(t, fsmtest.Options{Proofs: proofs, Gateways: 4})
 		for range 3 {
@@ -47,6 +49,7 @@ func TestForgottenIsRefused(t *testing.T) {
 
 // TestOldQueriesStillCount checks that policy rule P6 still counts old queries.
 func TestOldQueriesStillCount(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, proofs := range []bool{false, true} {
 		l := ledgerOf(t, fsmtest.Options{Proofs: proofs})
 		leaf := l.Must("operator/op-1", l.Policy(`version: 1

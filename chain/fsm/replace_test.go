@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -152,6 +153,7 @@ func TestAReplacementRetiresTheKey(t *testing.T) {
 }
 
 func TestPoliciesMayNameAReplacedServer(t *testing.T) {
+	level.SkipIfQuick(t)
 	l := fsmtest.New(t, fsmtest.Options{})
 	assign := func(server string) {
 		l.Must("operator/op-1", l.Policy("version: 1\ngateways: [{id: gw-1, server: "+server+", patients: [p-0001, p-0002]}]\n"))

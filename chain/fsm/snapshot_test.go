@@ -12,6 +12,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -47,6 +48,7 @@ func stations(t *testing.T, proofs bool) (l *fsmtest.Ledger, ids []record.Hash) 
 // TestRestoredAnywhere checks that a state restored at any leaf validates records, queries and
 // answers like the original.
 func TestRestoredAnywhere(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, proofs := range []bool{false, true} {
 		l, ids := stations(t, proofs)
 		l.Ask(l.QueryRecord())

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -203,6 +204,7 @@ func TestTheStateRemembersFormerPatients(t *testing.T) {
 
 // TestAPastWindowKeepsItsSegments repeats a query after each change, also in the replay of a receipt.
 func TestAPastWindowKeepsItsSegments(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := movedWard(t, fsmtest.Options{})
 	first := w.ask(fsmtest.Colleague, 0, 120)
 	must.Equal(t, w.segmentsOf(first, "p-0001"), []string{"gw-1 0..65", "gw-2 65..120"})

@@ -7,6 +7,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -84,6 +85,7 @@ func TestVerifiersChangeMeanwhile(t *testing.T) {
 // TestDecryptionsRunOut checks that each query reserves a decryption at QUERY, and that a second TALLY
 // needs another.
 func TestDecryptionsRunOut(t *testing.T) {
+	level.SkipIfQuick(t)
 	l := ledgerOf(t, fsmtest.Options{Gateways: 1, Patients: 3})
 	id := l.Ask(l.QueryRecord())
 	l.Must("verifier/v1", l.TallyRecord(id))

@@ -6,6 +6,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -37,6 +38,7 @@ func TestVersion8AcceptsEvidenceWithTheThirdProofSystem(t *testing.T) {
 
 // TestAllFrom logs one ROSTER in each hour after GENESIS.
 func TestAllFrom(t *testing.T) {
+	level.SkipIfQuick(t)
 	const start, never = fsmtest.StartMS / 1000, -1
 	type rosters = []record.RosterBody
 	second, third, another := keysIn(record.ProofRhythm, 1), keysIn(record.ProofAllIntervals, 2), keysIn(record.ProofAllIntervals, 3)

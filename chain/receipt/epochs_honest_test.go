@@ -21,6 +21,7 @@ const day = 288 // epochs
 
 // TestAnHonestHistoryIsVerified changes the epochs 2 and 3 of a window of six, in a ward of six patients.
 func TestAnHonestHistoryIsVerified(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name   string
 		middle func(*epochWard)
@@ -61,6 +62,7 @@ func TestAnHonestHistoryIsVerified(t *testing.T) {
 }
 
 func TestAnHonestAnswerAboutLessTimeIsVerified(t *testing.T) {
+	level.SkipIfQuick(t)
 	recorded := func(t *testing.T) *epochWard {
 		w := newEpochWard(t, nil, fsmtest.Options{})
 		w.record(-1, 6)
@@ -110,6 +112,7 @@ func TestAnHonestAnswerAboutLessTimeIsVerified(t *testing.T) {
 
 // TestAuditsAgreeWithTheVerifiersIndex audits random windows of random honest histories.
 func TestAuditsAgreeWithTheVerifiersIndex(t *testing.T) {
+	level.SkipIfQuick(t)
 	for seed := range level.Seeds(20) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		pick := func(from ...string) string { return from[random.IntN(len(from))] }
@@ -136,6 +139,7 @@ func TestAuditsAgreeWithTheVerifiersIndex(t *testing.T) {
 }
 
 func TestEpochsUnderReplacedKeys(t *testing.T) {
+	level.SkipIfQuick(t)
 	cluster := fsmtest.ClusterOf(t, fsmtest.Options{Proofs: true})
 	cluster = orFatal(config.ParseCluster("cluster.yaml", fmt.Append(cluster.Raw, "shared_computer: [server/s1, server/s2, server/s3]\n")))(t)
 	l := fsmtest.NewCluster(t, cluster)
@@ -177,6 +181,7 @@ func (w *epochWard) givesUp(f *fixture, why string) {
 }
 
 func TestAnAuditGivesUpAtItsLimits(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newEpochWard(t, nil, fsmtest.Options{})
 	w.record(-2, 10)
 	ask := func() *fixture { return w.ask(w.query(stat.Mean, 2)) }
@@ -192,6 +197,7 @@ func TestAnAuditGivesUpAtItsLimits(t *testing.T) {
 }
 
 func TestAnAuditGivesUpAtTheUpgradeToStays(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newEpochWard(t, nil, fsmtest.Options{Protocol: int(fsm.BeatlessEpochs.Since())})
 	w.record(-1, 1)
 	w.givesUp(w.ask(w.query(stat.Mean, 1)), "before ledger protocol version 7")

@@ -53,6 +53,9 @@ func TestEpochsAgainstAColludingQuorum(t *testing.T) {
 		{"stale", false, [5]string{}, otherEnds},
 		{"late", false, [5]string{}, otherEnds},
 	} {
+		if level.Quick() && tt.name != "honest" && tt.name != "a false epoch" {
+			continue
+		}
 		forSumsAndTrends(t, tt.name, func(t *testing.T, statistic stat.Statistic) {
 			w := newEpochWard(t, nil, fsmtest.Options{})
 			if tt.isReal && statistic == stat.Mean && !level.Quick() {

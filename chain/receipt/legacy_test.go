@@ -83,6 +83,7 @@ func TestOlderReceipts(t *testing.T) {
 // same report if the record decided nothing: votes, servers' sums and shares that others replaced,
 // upgrades, and a patient's commitments from before a new disk.
 func TestOlderReceiptsAreWhole(t *testing.T) {
+	level.SkipIfQuick(t)
 	spare := func(e record.Envelope) bool {
 		s, sample := e.Payload.(*record.Sample)
 		return sample && len(s.Anew) > 0 || slices.Contains([]record.Type{record.TypeCut, record.TypeVerdict, record.TypeAggregate, record.TypeKeySwitch, record.TypeRoster}, e.Type)

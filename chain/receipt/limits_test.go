@@ -17,12 +17,14 @@ import (
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // An archive at its limits is read, and one beyond them is refused before memory is allocated for
 // it.
 func TestLimitsOfTheArchive(t *testing.T) {
+	level.SkipIfQuick(t)
 	records := func(n int, r receipt.Record) *receipt.Receipt {
 		return &receipt.Receipt{Records: slices.Repeat([]receipt.Record{r}, n)}
 	}
@@ -156,6 +158,7 @@ func TestSignFails(t *testing.T) {
 // A receipt is checked on a machine without a network: no package that could
 // open a connection may be linked in.
 func TestNoNetwork(t *testing.T) {
+	level.SkipIfQuick(t)
 	out, err := exec.Command("go", "list", "-deps", "statnet/chain/receipt").Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)

@@ -142,6 +142,7 @@ func checkOf(err error) string {
 // full run takes 40 s, so it is left to the nightly tests; the stride is prime
 // and visits every member.
 func TestEveryByteCounts(t *testing.T) {
+	level.SkipIfQuick(t)
 	f, step := newFixture(t), 101
 	if level.Long {
 		step = 1
@@ -159,6 +160,7 @@ func TestEveryByteCounts(t *testing.T) {
 // TestEveryRecordCounts checks that Verify refuses a receipt with any record duplicated, swapped or
 // replaced, even if the querier signs it again.
 func TestEveryRecordCounts(t *testing.T) {
+	level.SkipIfQuick(t)
 	f := newFixture(t)
 	everyRecordCounts(t, f.receipt, f.policy, onlyCuts)
 	n := len(f.receipt.Records)

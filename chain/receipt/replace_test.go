@@ -7,12 +7,14 @@ import (
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // TestReceiptsAcrossReplacedServers checks that a receipt verifies, including its key and its sum,
 // whether it was collected before or after a later server replacement.
 func TestReceiptsAcrossReplacedServers(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, proofs := range []bool{false, true} {
 		t.Run(fmt.Sprint("proofs ", proofs), func(t *testing.T) {
 			before := newReal(t, proofs)

@@ -15,6 +15,7 @@ import (
 	"statnet/ecg/strip"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
@@ -97,6 +98,7 @@ func TestAnEventAcrossAMoveIsOneEvent(t *testing.T) {
 }
 
 func TestTimeOutsideTheAnswersIsNoLostSignal(t *testing.T) {
+	level.SkipIfQuick(t)
 	discharge := func(w *fsmtest.Ward) { queriertest.DischargeAndKeep(w, "p-0001", 24*time.Hour) }
 	for _, tt := range []struct {
 		name, gateway, absence string

@@ -18,6 +18,7 @@ import (
 	"statnet/ecg/strip"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -126,6 +127,7 @@ func trendsIn(t testing.TB, r *receipt.Receipt, report *receipt.Report) (all []s
 
 // TestADiskFaultBlamesNoGateway fails each read of an archive in turn, and then changes a sealed trend on disk.
 func TestADiskFaultBlamesNoGateway(t *testing.T) {
+	level.SkipIfQuick(t)
 	f, key, sealed := trendOf(t, stat.Totals{N: 400, S1: 300_000, OBS: 300})
 	report := orFatal(receipt.Check(f.receipt, f.policy))(t)
 	f.openTrends(report, key, sealed)

@@ -8,12 +8,14 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/pki"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // TestReceiptOfAWardThatChanged checks that a receipt holds the earlier POLICYs that determine the
 // cohort during the window.
 func TestReceiptOfAWardThatChanged(t *testing.T) {
+	level.SkipIfQuick(t)
 	l := fsmtest.Keyed(t, fsmtest.Options{})
 	for _, ward := range []string{"p-0001, p-0002, p-0003, p-0004", "p-0002, p-0003, p-0004, p-0005", "p-0003, p-0004, p-0005, p-0006"} {
 		l.Must("operator/op-1", l.Policy(fmt.Sprintf("version: 1\ncohorts: [{id: ward-a, patients: [%s]}]\npolicy: [{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], min_cohort: 3, purpose: clinical}]\n", ward)))

@@ -161,6 +161,7 @@ func productWithoutWeights(t *testing.T, k *Keys, items []Item) bool {
 // TestBatchOfSeveralCircuits mixes verifying keys, bad encodings and bad
 // statements.
 func TestBatchOfSeveralCircuits(t *testing.T) {
+	level.SkipIfQuick(t)
 	k := toyKeys(t, Epoch, KeyShare)
 	e, s := provenSamples(t, k, Epoch, 3), provenSamples(t, k, KeyShare, 3)
 	wantBad(t, k, []Item{e[0], s[0], e[1], s[1]})

@@ -1,10 +1,15 @@
 package zk
 
-import "testing"
+import (
+	"testing"
+
+	"statnet/test/level"
+)
 
 // TestEpochsWithoutBeats: the epoch circuits of all proof systems accept epochs that add nothing
 // but a new Rho, and then the epoch in which beats return.
 func TestEpochsWithoutBeats(t *testing.T) {
+	level.SkipIfQuick(t)
 	for i := range systems {
 		sh := toyShape.in(1 + i)
 		before := wantEpoch(t, sh, State{}, knownEpoch())

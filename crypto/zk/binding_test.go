@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -145,6 +146,7 @@ func testProofsAreBoundToTheirStatement(t *testing.T, sh shape) {
 // TestKeysVerifyNoProofOfAnotherSystem uses statements that both systems admit. The toy keys of a
 // circuit even have the same digest in both.
 func TestKeysVerifyNoProofOfAnotherSystem(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, c := range []Circuit{Epoch, Answer4, KeySwitch} {
 		for i, sh := range toyShapes {
 			own, other := toyKeysIn(t, sh, c), toyKeysIn(t, toyShapes[1-i], c)

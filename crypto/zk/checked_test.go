@@ -6,6 +6,7 @@ import (
 
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -44,6 +45,7 @@ func TestOnlyTheAuthorSkipsTheChecks(t *testing.T) {
 // TestOnlyTheAuthorSkipsTheSelfTest uses a wrong key that is recorded as checked, so that only the
 // self-test can refuse it. Release 0.8.0 wrote the same record.
 func TestOnlyTheAuthorSkipsTheSelfTest(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir, _, pins := toyDir(t, func(_ Circuit, p *KeyPair) {
 		p.Proving = cloneProving(p.Proving)
 		p.Proving.G1.Alpha = bn254.G1Affine{}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -15,6 +16,7 @@ import (
 var deferKeyShare = Options{Prove: []Circuit{KeyShare}, DeferTestKeys: true}
 
 func TestDeferredKeysDoNotDependOnTheirFolder(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir, hash, pins := toyDir(t, nil)
 	k, err := load(dir, hash, toyShape, pins, deferKeyShare)
 	must.OK(t, err)
@@ -32,6 +34,7 @@ func TestDeferredKeysDoNotDependOnTheirFolder(t *testing.T) {
 
 // TestKeysOfACeremonyAreNeverDeferred uses a key whose form is valid.
 func TestKeysOfACeremonyAreNeverDeferred(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir, hash, pins := toyDir(t, func(_ Circuit, p *KeyPair) {
 		p.Proving = cloneProving(p.Proving)
 		p.Proving.G1.Alpha = bn254.G1Affine{}

@@ -141,7 +141,10 @@ func prematureBeats(n uint64) Moments {
 
 func repeat(n int, b Beat) []Beat { return slices.Repeat([]Beat{b}, n) }
 
-func TestEpochsAtTheEdges(t *testing.T) { forShapes(t, toyShapes, testEpochsAtTheEdges) }
+func TestEpochsAtTheEdges(t *testing.T) {
+	level.SkipIfQuick(t)
+	forShapes(t, toyShapes, testEpochsAtTheEdges)
+}
 
 func testEpochsAtTheEdges(t *testing.T, sh shape) {
 	before := wantEpoch(t, sh, State{}, knownEpoch()) // ends at 1795330209582 with RR 639
@@ -219,7 +222,10 @@ func testRhythmsAtTheThresholds(t *testing.T, sh shape) {
 }
 
 // TestGapsAtEveryPosition breaks the pair at each place in turn.
-func TestGapsAtEveryPosition(t *testing.T) { forShapes(t, toyShapes, testGapsAtEveryPosition) }
+func TestGapsAtEveryPosition(t *testing.T) {
+	level.SkipIfQuick(t)
+	forShapes(t, toyShapes, testGapsAtEveryPosition)
+}
 
 func testGapsAtEveryPosition(t *testing.T, sh shape) {
 	for i := range 12 {

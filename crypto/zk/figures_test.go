@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -35,6 +36,7 @@ func numbersIn(m []uint16, limbs ...int) (numbers []uint64) {
 func figuresIn(m []uint16) []uint64 { return numbersIn(m[77:], 2, 3, 2, 3, 2, 3, 2, 3, 1, 1, 1, 1) }
 
 func TestFiguresOfOnePatient(t *testing.T) {
+	level.SkipIfQuick(t)
 	after := func(times int, pattern ...uint64) State {
 		return applied(t, State{}, filteredEpoch(State{}, 100, slices.Repeat(pattern, times)))
 	}
@@ -96,6 +98,7 @@ func TestFiguresCountEachPatientOnceAndAlone(t *testing.T) {
 // TestDeclaredSecondsDecideTheHeartRate shows a limit that docs/security.md states: the same 64 intervals
 // of 800 ms give any rate, in tenths of a beat a minute, because they do not bound the observed seconds.
 func TestDeclaredSecondsDecideTheHeartRate(t *testing.T) {
+	level.SkipIfQuick(t)
 	const epoch = 5984434
 	for observed, want := range map[uint16]uint64{51: 752, 13: 2953, 300: 128} {
 		in := EpochInput{Epoch: epoch, Observed: observed, Rhythm: true, All: true, Beats: slices.Repeat([]Beat{{RR: 800}}, 64)}

@@ -19,10 +19,8 @@ var forgedToys = slices.DeleteFunc(slices.Clone(provenToys), func(x sizedCircuit
 // TestForgerIsAProver is the positive control of all forgeries. With honest wires the forger's proof
 // verifies, so its other proofs are rejected only because of their wires.
 func TestForgerIsAProver(t *testing.T) {
+	level.SkipIfQuick(t)
 	forCircuits(t, forgedToys, func(t *testing.T, c Circuit, sh shape) {
-		if sh.isLegacy() {
-			level.SkipIfQuick(t)
-		}
 		f := newForger(t, c, sh)
 		st, wires := f.honest()
 		must.OK(t, f.keys.Verify(st, encoded(t, f.prove(wires))))

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -35,7 +36,19 @@ var (
 func forShapes(t *testing.T, shapes []shape, test func(t *testing.T, sh shape)) {
 	t.Helper()
 	for _, sh := range shapes {
-		t.Run(fmt.Sprintf("system %d, %d of %d opened", sh.version, sh.k, sh.n), func(t *testing.T) { test(t, sh) })
+		t.Run(fmt.Sprintf("system %d, %d of %d opened", sh.version, sh.k, sh.n), func(t *testing.T) {
+			skipLegacyIfQuick(t, sh)
+			test(t, sh)
+		})
+	}
+}
+
+// skipLegacyIfQuick spares a quick run the keys of the older systems. [TestCircuitsArePinned] shows
+// that their circuits are unchanged.
+func skipLegacyIfQuick(t *testing.T, sh shape) {
+	t.Helper()
+	if sh.isLegacy() {
+		level.SkipIfQuick(t)
 	}
 }
 
@@ -56,7 +69,10 @@ var provenToys = []sizedCircuit{
 func forCircuits(t *testing.T, circuits []sizedCircuit, test func(t *testing.T, c Circuit, sh shape)) {
 	t.Helper()
 	for _, x := range circuits {
-		t.Run(fmt.Sprintf("%s of system %d", x.c, x.sh.version), func(t *testing.T) { test(t, x.c, x.sh) })
+		t.Run(fmt.Sprintf("%s of system %d", x.c, x.sh.version), func(t *testing.T) {
+			skipLegacyIfQuick(t, x.sh)
+			test(t, x.c, x.sh)
+		})
 	}
 }
 

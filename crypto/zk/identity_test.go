@@ -22,6 +22,7 @@ func identityShapes() []shape {
 // TestEdgesReachNoRun changes the coefficient at each end of each lane, and makes up for it in the
 // free coefficient beside it.
 func TestEdgesReachNoRun(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, sh := range identityShapes() {
 		s := newSampler(sh, 11)
 		answer, aw := s.someAnswer(t, 1, 0xf)

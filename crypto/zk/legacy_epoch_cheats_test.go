@@ -7,6 +7,7 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	"github.com/consensys/gnark/frontend"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -453,6 +454,7 @@ func TestEveryRuleOfTheEpochStopsACheat(t *testing.T) {
 
 // TestForgedCommitmentsAreRefused is E1 and E8: the elements behind a commitment.
 func TestForgedCommitmentsAreRefused(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name string
 		drop int
@@ -482,6 +484,7 @@ func TestForgedCommitmentsAreRefused(t *testing.T) {
 // TestEveryComparisonOfTheRhythmStopsALie: an epoch just below or above each limit, and
 // the other answer. Without that comparison alone it is accepted.
 func TestEveryComparisonOfTheRhythmStopsALie(t *testing.T) {
+	level.SkipIfQuick(t)
 	regular := func(n int) (e EpochInput) { return EpochInput{Beats: repeat(n, Beat{RR: 800})} }
 	irregular := func(n int) (e EpochInput) {
 		for i := range n {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -12,6 +13,7 @@ import (
 // can balance any value outside a table with one multiplicity. The sums follow the multiplicities, so
 // even the new commitment opens. See wantAttacksRefused.
 func TestChosenChallengeOfAnEpochIsRefused(t *testing.T) {
+	level.SkipIfQuick(t)
 	x := someChallenges.x
 	negative := *new(fr.Element).SetInt64(-100)
 	for _, tt := range []struct {

@@ -4,12 +4,14 @@ import (
 	"errors"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // TestCircuitsOfTheFirstRelease: networks go on with their keys until the ledger starts
 // others. States that carry a rhythm open there, too, and those without one here.
 func TestCircuitsOfTheFirstRelease(t *testing.T) {
+	level.SkipIfQuick(t)
 	first := legacyToy.in(1)
 	st, w := newSampler(first, 5).someAnswer(t, 2, 0xffff)
 	a, err := answerAttempt(first, st, w)

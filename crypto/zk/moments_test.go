@@ -62,6 +62,7 @@ func filteredEpoch(old State, epoch uint32, intervals []uint64) EpochInput {
 
 // TestAnOldChainContinues commits in System1 and System2, and then in System3.
 func TestAnOldChainContinues(t *testing.T) {
+	level.SkipIfQuick(t)
 	var s State
 	for _, sh := range []shape{toyShape.in(1), toyShape.in(2)} {
 		s = wantEpoch(t, sh, s, fits(s, max(someEpoch, s.Epoch+1), 0, Beat{RR: 800}, Beat{RR: 810}))

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -48,6 +49,9 @@ func TestAnswersOfOneToSixteenPatients(t *testing.T) {
 
 func testAnswersOfOneToSixteenPatients(t *testing.T, sh shape) {
 	for p := 1; p <= MaxPatients; p++ {
+		if level.Quick() && p > 5 && p < MaxPatients {
+			continue
+		}
 		st, w := newSampler(sh, uint64(p)).someAnswer(t, p, allTotals(sh))
 		if got, want := st.circuit() == Answer4, p <= 4; got != want {
 			t.Errorf("%d patients use %s", p, st.circuit())
@@ -57,7 +61,10 @@ func testAnswersOfOneToSixteenPatients(t *testing.T, sh shape) {
 }
 
 // TestEverySelectionBit checks that each selection bit reveals its own values and nothing else.
-func TestEverySelectionBit(t *testing.T) { forShapes(t, toyShapes, testEverySelectionBit) }
+func TestEverySelectionBit(t *testing.T) {
+	level.SkipIfQuick(t)
+	forShapes(t, toyShapes, testEverySelectionBit)
+}
 
 func testEverySelectionBit(t *testing.T, sh shape) {
 	bits := []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 20, 21, 43}
@@ -239,6 +246,7 @@ func TestLargestSumsOfAllIntervals(t *testing.T) {
 }
 
 func TestSharesOfEveryOwner(t *testing.T) {
+	level.SkipIfQuick(t)
 	forShapes(t, slices.Concat(toyShapes, tailShapes), func(t *testing.T, sh shape) {
 		for owned := range maxKeys + 1 {
 			st, w := newSampler(sh, uint64(owned)).keySwitch(owned)

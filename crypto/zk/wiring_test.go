@@ -23,9 +23,9 @@ var onlyOpened = regexp.MustCompile(`^(Old_\d+|OldAll|Slots_\d+_(Start|End)_\w+|
 // otherwise choose it afterwards. The weights are fixed before the second. The committed wires are
 // independent, and the checks of keys find the masks.
 func TestEveryCircuitIsWiredSoundly(t *testing.T) {
-	shapes := slices.Clone(toyShapes)
+	shapes := []shape{toyShape}
 	if !level.Quick() {
-		shapes = append(shapes, fullShape.in(1), fullShape.in(2), fullShape.in(3))
+		shapes = append(shapes, legacyToy, fullShape.in(1), fullShape.in(2), fullShape.in(3))
 	}
 	for _, sh := range shapes {
 		for _, name := range Circuits() {

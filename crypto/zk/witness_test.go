@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -292,7 +293,10 @@ func TestFailingProverSaysNothing(t *testing.T) {
 // TestAPatientInTwoPlaces proves an answer that omits epochs 101 and 102 of a patient. The circuit
 // does not know which patient is in a place, so the proof puts the patient's remaining epochs in two
 // places, under the same keys.
-func TestAPatientInTwoPlaces(t *testing.T) { forShapes(t, toyShapes, testAPatientInTwoPlaces) }
+func TestAPatientInTwoPlaces(t *testing.T) {
+	level.SkipIfQuick(t)
+	forShapes(t, toyShapes, testAPatientInTwoPlaces)
+}
 
 func testAPatientInTwoPlaces(t *testing.T, sh shape) {
 	k := toyKeysIn(t, sh, Answer4)

@@ -18,6 +18,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/roles/querier"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -32,6 +33,7 @@ func audit(t *testing.T, dir, file string, flags ...string) (string, error) {
 
 // TestEveryFrozenReceiptHasItsExitCode audits each receipt of each archive, with the proof keys beside it.
 func TestEveryFrozenReceiptHasItsExitCode(t *testing.T) {
+	level.SkipIfQuick(t)
 	// These have all proofs and their key. Stored receipts are named by the start of their query's id.
 	confirmed := map[string][]string{
 		researchArchive:     {"f6203558"},
@@ -107,6 +109,7 @@ func TestAReleasedTrendGetsItsProofs(t *testing.T) {
 
 // TestNoReleasedTrendFailsItsAudit also requires the confirmation of those whose events today's code finds, too.
 func TestNoReleasedTrendFailsItsAudit(t *testing.T) {
+	level.SkipIfQuick(t)
 	confirmed := []string{provenWard, homeWard, watchedWard, deskWard, researchCluster, keyedCluster, provenStudy, upgradedWard}
 	for _, release := range slices.Concat(withProtocol5[:1], withProtocol6, confirmed) {
 		t.Run(release, func(t *testing.T) {
@@ -132,6 +135,7 @@ func TestNoReleasedTrendFailsItsAudit(t *testing.T) {
 
 // TestAReleasedSumGetsAReceiptWithItsKey audits a variance of 0.9.0 with its real proofs.
 func TestAReleasedSumGetsAReceiptWithItsKey(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := unpack(t, researchCluster)
 	printed := readAnswer(t, filepath.Join(dir, "answer.json"))
 	q := openQuerier(t, dir, openVerifier(t, dir))

@@ -12,6 +12,7 @@ import (
 	"statnet/commands"
 	"statnet/roles/node/backup"
 	"statnet/roles/querier"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -41,6 +42,7 @@ func TestReceiptsKeepTheirEpochProofs(t *testing.T) {
 }
 
 func TestAVerifierKeepsItsPacks(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, release := range []string{researchCluster, keyedCluster, provenStudy} {
 		auditEpochs(t, unpack(t, release))
 	}
@@ -48,6 +50,7 @@ func TestAVerifierKeepsItsPacks(t *testing.T) {
 
 // TestABackupKeepsItsPacks gives the verifier the index that a restore makes of the backup.
 func TestABackupKeepsItsPacks(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, archive := range []string{researchArchive, studyArchive} {
 		t.Run(archive, func(t *testing.T) { restorePacks(t, unpack(t, archive)) })
 	}

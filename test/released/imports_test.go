@@ -12,6 +12,7 @@ import (
 	"statnet/config"
 	"statnet/roles/gateway/intake"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -20,6 +21,7 @@ import (
 // 2e14dd07, which have imported an ECG and lists of intervals. None may deliver a heartbeat again,
 // however this build would read its file.
 func TestFinishedImportsAreNotRepeated(t *testing.T) {
+	level.SkipIfQuick(t)
 	for archive, files := range map[string]int{researchArchive: 2, "released-d79b8f2c": 5, studyArchive: 10} {
 		t.Run(archive, func(t *testing.T) { importAgain(t, unpack(t, archive), files) })
 	}

@@ -17,6 +17,7 @@ import (
 	"statnet/roles/querier/outcome"
 	"statnet/stat"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -51,6 +52,9 @@ func TestReceiptsWithKeysStayVerifiable(t *testing.T) {
 		{provenStudy, "receipt-course.tar", "dr-a", "rr_rmssd", []string{fourEpochs, trend}},
 	} {
 		t.Run(tt.release+"/"+tt.file, func(t *testing.T) {
+			if tt.file != "receipt-variance.tar" {
+				level.SkipIfQuick(t)
+			}
 			dir := dirs[tt.release]
 			keys := "--keys=" + filepath.Join(dir, "proofs")
 			out, err := audit(t, dir, filepath.Join(dir, tt.file), keys)

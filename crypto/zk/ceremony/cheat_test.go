@@ -14,6 +14,7 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fp"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -121,6 +122,7 @@ func checkCheats(t *testing.T, f folder, cheats func(c *Ceremony) map[string]tam
 }
 
 func TestACheatInPhase1NamesItsAuthor(t *testing.T) {
+	level.SkipIfQuick(t)
 	f := begun(t, "server/s1", "server/s2", "verifier/v1")
 	f.advance(t, 4)
 	checkCheats(t, f, func(c *Ceremony) map[string]tampering {
@@ -147,6 +149,7 @@ func TestACheatInPhase1NamesItsAuthor(t *testing.T) {
 }
 
 func TestACheatInPhase2NamesItsAuthor(t *testing.T) {
+	level.SkipIfQuick(t)
 	for position, name := range []string{"phase2/large/01-server-s1.bin", "phase2/large/02-server-s2.bin"} {
 		t.Run(filepath.Base(name), func(t *testing.T) {
 			f := begun(t, "server/s1", "server/s2", "verifier/v1")

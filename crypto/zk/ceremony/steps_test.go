@@ -12,6 +12,7 @@ import (
 
 	cs "github.com/consensys/gnark/constraint/bn254"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -19,6 +20,7 @@ import (
 // TestNeedsSeal follows a ceremony of one contributor: between the rounds there is
 // work for anybody when the nonces are revealed, and when all is done.
 func TestNeedsSeal(t *testing.T) {
+	level.SkipIfQuick(t)
 	set := toy(t)
 	ms, contributors := members(t, "server/s1")
 	dir := filepath.Join(t.TempDir(), "ceremony")
@@ -203,6 +205,7 @@ func TestFilesAreBounded(t *testing.T) {
 // TestNothingFollowsADamagedFile: whose turn it is hears of it, in both phases,
 // and can go on once the file is as it was.
 func TestNothingFollowsADamagedFile(t *testing.T) {
+	level.SkipIfQuick(t)
 	f := begun(t, "server/s1", "server/s2")
 	damage := func(name string) { flip(name, 36)(t, f.dir) }
 	for _, round := range rounds {

@@ -14,6 +14,7 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fp"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -100,6 +101,7 @@ func innerProduct(x, y []fr.Element) *big.Int {
 }
 
 func TestMultiExpOfProofSizeMatchesTheLibrary(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := rand.New(rand.NewPCG(3, 4))
 	random := sources()[0]
 	points, scalars := Multiples(g1, random.take(r, 20000)), random.take(r, 20000)
@@ -111,6 +113,7 @@ func TestMultiExpOfProofSizeMatchesTheLibrary(t *testing.T) {
 }
 
 func TestMultiplesMatchTheLibrary(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := rand.New(rand.NewPCG(5, 6))
 	for _, n := range []int{1, 7, 300} {
 		for _, scalars := range sources() {

@@ -12,10 +12,12 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr/fft"
 	"github.com/consensys/gnark-crypto/utils"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestScaleMatchesTheScalarField(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := rand.New(rand.NewPCG(9, 10))
 	check := func(name string, logs, s fr.Vector) {
 		one, two, want := Multiples(g1, logs), Multiples(g2, logs), make(fr.Vector, len(s))
@@ -38,6 +40,7 @@ func TestScaleMatchesTheScalarField(t *testing.T) {
 }
 
 func TestLagrangeMatchesTheScalarField(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := rand.New(rand.NewPCG(11, 12))
 	for _, n := range []int{1, 2, 4, 32} {
 		for _, points := range sources() {
