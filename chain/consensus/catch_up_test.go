@@ -8,10 +8,12 @@ import (
 	"statnet/chain"
 	"statnet/chain/internal/ledgertest"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestStatusOfANewVerifier(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	h := started(t, fsmtest.Options{}, nil)
 	h.write("v1", 0)
@@ -31,6 +33,7 @@ func TestStatusOfANewVerifier(t *testing.T) {
 }
 
 func TestStatusOfAVerifierThatLags(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	h := started(t, fsmtest.Options{}, nil)
 	h.write("v1", 0)

@@ -101,6 +101,7 @@ func (s slowClocks) ClaimTime(ctx context.Context, id string, previous uint64) (
 
 // TestSlowClocks checks that ledger time still advances, though late, when every verifier is slow.
 func TestSlowClocks(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	h := started(t, fsmtest.Options{}, func(c *Config) { c.Peers = slowClocks{c.Peers, refreshWait + 100*time.Millisecond} })
 	h.cosigned(2)
@@ -108,6 +109,7 @@ func TestSlowClocks(t *testing.T) {
 
 // TestOneCutForAll checks that records that wait for fresh ledger time share one CUT.
 func TestOneCutForAll(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	h := started(t, fsmtest.Options{}, nil)
 	index := h.write("v2", 1)

@@ -22,6 +22,7 @@ import (
 // TestUpdateAmongLiars has v4 claim more leaves than it serves, or serve them
 // to only some peers.
 func TestUpdateAmongLiars(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	more := func(body []byte, honest func() ([]byte, error)) ([]byte, error) {
 		var asked, b record.RosterBody
@@ -96,6 +97,7 @@ func TestBadApproval(t *testing.T) {
 // TestNobodyApproves checks that no verifier approves a proposal that no honest
 // leader makes, nor any while a roster change is pending.
 func TestNobodyApproves(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	u := newUpdating(t)
 	n := u.openNew("v1")

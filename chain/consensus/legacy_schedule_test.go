@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -18,6 +19,7 @@ import (
 // build. They must upgrade with every cosigned leaf, and the fourth must
 // follow. STATNET_UPDATE_SCHEDULES sets the number of schedules, 2 by default.
 func TestUpdateSchedules(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	schedules, err := strconv.Atoi(cmp.Or(os.Getenv("STATNET_UPDATE_SCHEDULES"), "2"))
 	must.OK(t, err)

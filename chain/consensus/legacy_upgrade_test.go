@@ -19,6 +19,7 @@ import (
 // builds go on. Then v4 is started with its older build by mistake, and is replaced.
 // In the long form every order has its turn.
 func TestUpdate(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	orders := [][]string{{"v3", "v1", "v4", "v2"}}
 	if level.Long {
@@ -98,6 +99,7 @@ func permutations(ids []string) iter.Seq[[]string] {
 // the others drop it; v1 drops it too when it returns, and does not post a
 // different one.
 func TestOneSignedMore(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	for _, there := range []bool{true, false} {
 		t.Run(fmt.Sprintf("v1 is there: %t", there), func(t *testing.T) {

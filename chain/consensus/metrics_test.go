@@ -15,10 +15,12 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 )
 
 // TestMetrics reads the figures of a cluster of which one verifier is down.
 func TestMetrics(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	h := newHarness(t, fsmtest.Options{}, looseState)
 	h.edit = func(c *Config) { c.Limits.Free = func() (int64, error) { return 1 << 40, nil } }

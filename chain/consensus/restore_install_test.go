@@ -130,6 +130,7 @@ var liars = map[string]liar{
 // TestRestoreAmongLiars checks that a node restores from the honest peers while f others send false
 // leaves and roots.
 func TestRestoreAmongLiars(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	// The state machine accepts this CUT as the next leaf, so only the Merkle proof can expose it.
 	fork, _ := ledgertest.Asking(t, 1)

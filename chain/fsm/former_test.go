@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -90,6 +91,7 @@ func TestAFormerPatientNeedsNoStayInTheWindow(t *testing.T) {
 }
 
 func TestAFormerPatientOnlyKeepsARight(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		patient   string
 		admission int
@@ -117,6 +119,7 @@ func TestAFormerPatientOnlyKeepsARight(t *testing.T) {
 }
 
 func TestWhoIsAuditedAfterADischarge(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		querier string
 		until   int

@@ -59,6 +59,7 @@ func TestAClosedQueryReleasesItsPolicy(t *testing.T) {
 // TestAClosedQueryReadsItsPolicyAgain moves a patient more often than the state keeps policies in memory. Each
 // earlier query must still name the gateway of its own time.
 func TestAClosedQueryReadsItsPolicyAgain(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newTimedWard(t, fsmtest.Options{Gateways: 9, Patients: 1}, "p-0001")
 	w.State.SetLeaves(w.LeafAt)
 	want := map[record.Hash]string{}

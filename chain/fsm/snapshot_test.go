@@ -48,8 +48,10 @@ func stations(t *testing.T, proofs bool) (l *fsmtest.Ledger, ids []record.Hash) 
 // TestRestoredAnywhere checks that a state restored at any leaf validates records, queries and
 // answers like the original.
 func TestRestoredAnywhere(t *testing.T) {
-	level.SkipIfQuick(t)
 	for _, proofs := range []bool{false, true} {
+		if level.Quick() && !proofs {
+			continue
+		}
 		l, ids := stations(t, proofs)
 		l.Ask(l.QueryRecord())
 		folded := fsm.New(l.Cluster)

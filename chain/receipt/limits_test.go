@@ -57,6 +57,7 @@ func TestLimitsOfTheArchive(t *testing.T) {
 
 // The sizes of the archive and of each member are checked before their bytes are read.
 func TestSizesOfTheArchive(t *testing.T) {
+	level.SkipIfQuick(t)
 	member := func(size int64) []byte {
 		var b bytes.Buffer
 		must.OK(t, tar.NewWriter(&b).WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: "statnet-bundle", Size: size}))

@@ -13,6 +13,7 @@ import (
 
 	"statnet/chain/receipt"
 	"statnet/chain/record"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -231,6 +232,9 @@ func TestMutationsOfTheReceipt(t *testing.T) {
 		tests = append(tests, mutation{fmt.Sprintf("querier's signature, byte %d", i), func(r *receipt.Receipt) { r.Signature[i] ^= 1 }, []string{"signature: querier.sig"}})
 	}
 	for i, rec := range f.receipt.Records {
+		if level.Quick() && i < len(f.receipt.Records)-1 {
+			continue
+		}
 		e, err := record.Decode(rec.Leaf)
 		must.OK(t, err)
 		leaf := fmt.Sprintf("(leaf %d)", rec.Index)

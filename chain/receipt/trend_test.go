@@ -73,6 +73,7 @@ func TestAReceiptOpensATrend(t *testing.T) {
 // TestPausesOfVersion2 checks that they are listed like those of version 1, and that an omitted
 // list gives a warning.
 func TestPausesOfVersion2(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, omitted := range []bool{false, true} {
 		f, key, sealed := trendOf(t, stat.Totals{N: 400, S1: 300_000, OBS: 300, Pauses: 1}, func(o *strip.Opening) {
 			if o.Notes.Events = (&event.Summary{VentricularBeats: 7}); omitted {

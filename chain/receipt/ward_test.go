@@ -36,6 +36,7 @@ func TestReceiptOfAWardThatChanged(t *testing.T) {
 // TestReceiptOfADoctorWhoCameLater checks that the receipt is verified under the key that signed
 // the query, whatever GENESIS says about the querier.
 func TestReceiptOfADoctorWhoCameLater(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, path := range []string{"querier/dr-c", "querier/dr-a"} { // a newcomer, and one with a new key
 		l := fsmtest.Keyed(t, fsmtest.Options{})
 		key, err := pki.GenerateKey(path)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -14,6 +15,9 @@ func TestEndToEnd(t *testing.T) {
 	c := std(t)
 	for _, com := range []Committee{{1, 1}, {3, 3}, {4, 4}, {5, 5}, {16, 16}, {2, 2}, {3, 2}, {4, 3}, {5, 3}} {
 		t.Run(fmt.Sprintf("%d of %d", com.T, com.N), func(t *testing.T) {
+			if com.N > 3 {
+				level.SkipIfQuick(t)
+			}
 			net := newNetwork(t, c, 7, com.N, com.T)
 			a, b := net.encrypt(t, 1, 4095, 0, 17), net.encrypt(t, 2, 4095, 9)
 			for _, active := range subsets(com.N, com.T) {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -87,6 +88,7 @@ func bigDecode(c *Context, x *big.Int) uint32 {
 }
 
 func TestDecodeAtBoundaries(t *testing.T) {
+	level.SkipIfQuick(t)
 	c := std(t)
 	p := c.newPoly()
 	decode := func(x *big.Int) uint32 {

@@ -7,6 +7,7 @@ import (
 	"math/big"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -104,6 +105,7 @@ func TestSmudgeDistribution(t *testing.T) {
 // TestFreshNoise compares the noise of fresh ciphertexts with the formula
 // variance = 10.5·(1 + 4Nm/3), m the number of sub-keys.
 func TestFreshNoise(t *testing.T) {
+	level.SkipIfQuick(t)
 	c := std(t)
 	c.rand = katReader("stat-noise")
 	for _, com := range []Committee{{3, 2}, {10, 10}, {16, 16}} {

@@ -13,6 +13,7 @@ import (
 // TestOnlyTheAuthorSkipsTheChecks uses a key that only the checks refuse, because the prover does
 // not use B in G1.
 func TestOnlyTheAuthorSkipsTheChecks(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir, _, pins := toyDir(t, func(_ Circuit, p *KeyPair) {
 		p.Proving = cloneProving(p.Proving)
 		changeLast(&p.Proving.G1.B, leaveCurve)

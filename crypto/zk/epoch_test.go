@@ -188,7 +188,10 @@ func testEpochsAtTheEdges(t *testing.T, sh shape) {
 }
 
 // TestRhythmsAtTheThresholds has an epoch on either side of each comparison that classifies it.
-func TestRhythmsAtTheThresholds(t *testing.T) { forShapes(t, toyShapes, testRhythmsAtTheThresholds) }
+func TestRhythmsAtTheThresholds(t *testing.T) {
+	level.SkipIfQuick(t)
+	forShapes(t, toyShapes, testRhythmsAtTheThresholds)
+}
 
 func testRhythmsAtTheThresholds(t *testing.T, sh shape) {
 	for _, tt := range []struct {

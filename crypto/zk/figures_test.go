@@ -69,6 +69,7 @@ func TestFiguresOfOnePatient(t *testing.T) {
 // TestLargestFiguresFit gives 16 patients the longest window, with the widest intervals that an
 // epoch can hold and every declared count at its limit.
 func TestLargestFiguresFit(t *testing.T) {
+	level.SkipIfQuick(t)
 	in := fits(State{}, 100, 0, slices.Repeat([]Beat{{RR: MaxRR}, {RR: MinRR}}, 94)...)
 	in.Rhythm, in.Observed, in.Rejected, in.Pauses = true, MaxObserved, MaxRejected, MaxPauses
 	end := applied(t, State{}, in)

@@ -91,6 +91,7 @@ func randomWindow(t *testing.T, r *rand.Rand) (start, end State, w plainWindow) 
 // TestProvenPlaintextsAgreeWithPlainArithmetic draws parts of 1 to 16 patients. What the answer
 // circuits accept must be what follows from the intervals by integer arithmetic.
 func TestProvenPlaintextsAgreeWithPlainArithmetic(t *testing.T) {
+	level.SkipIfQuick(t)
 	seen := make([]uint64, 12)
 	for seed := range 4 * level.Seeds(10) {
 		r := rand.New(rand.NewPCG(seed, 3))

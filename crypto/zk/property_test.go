@@ -44,14 +44,12 @@ func wantAnswer(t testing.TB, sh shape, st AnswerStatement, w AnswerWitness) {
 }
 
 func TestAnswersOfOneToSixteenPatients(t *testing.T) {
+	level.SkipIfQuick(t)
 	forShapes(t, toyShapes, testAnswersOfOneToSixteenPatients)
 }
 
 func testAnswersOfOneToSixteenPatients(t *testing.T, sh shape) {
 	for p := 1; p <= MaxPatients; p++ {
-		if level.Quick() && p > 5 && p < MaxPatients {
-			continue
-		}
 		st, w := newSampler(sh, uint64(p)).someAnswer(t, p, allTotals(sh))
 		if got, want := st.circuit() == Answer4, p <= 4; got != want {
 			t.Errorf("%d patients use %s", p, st.circuit())
@@ -262,7 +260,10 @@ func wantShare(t testing.TB, sh shape, st KeySwitchStatement, w KeySwitchWitness
 	wantSolved(t, sh, st, a)
 }
 
-func TestExtremesOfAShare(t *testing.T) { forShapes(t, tailShapes, testExtremesOfAShare) }
+func TestExtremesOfAShare(t *testing.T) {
+	level.SkipIfQuick(t)
+	forShapes(t, tailShapes, testExtremesOfAShare)
+}
 
 func testExtremesOfAShare(t *testing.T, sh shape) {
 	s := newSampler(sh, 12)

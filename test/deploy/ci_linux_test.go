@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -62,6 +63,7 @@ func (p pipeline) start(code int, variable string, steps ...string) (output stri
 }
 
 func TestCIRunsEveryStepEveryTime(t *testing.T) {
+	level.SkipIfQuick(t)
 	p := newPipeline(t)
 	for range 2 {
 		out, targets := p.start(0, "FAILING=")
@@ -72,6 +74,7 @@ func TestCIRunsEveryStepEveryTime(t *testing.T) {
 }
 
 func TestOneRunOfCIShowsEveryFailure(t *testing.T) {
+	level.SkipIfQuick(t)
 	out, targets := newPipeline(t).start(1, "FAILING=test generate test-clusters lint lintian")
 	must.Equal(t, slices.Sorted(slices.Values(targets)), ciTargets)
 	must.Contains(t, out, "the fault of test\n", "the fault of generate\n", "the fault of test-clusters\n", "the fault of lint\n", "the fault of lintian\n")
@@ -80,6 +83,7 @@ func TestOneRunOfCIShowsEveryFailure(t *testing.T) {
 }
 
 func TestCIRunsTheNamedStepsAlone(t *testing.T) {
+	level.SkipIfQuick(t)
 	p := newPipeline(t)
 	out, targets := p.start(0, "FAILING=test", "race", "lint")
 	must.Equal(t, targets, []string{"race", "lint"})

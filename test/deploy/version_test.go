@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -72,6 +73,7 @@ func (s source) versions(zone string, variables ...string) (program, deb string)
 }
 
 func TestMakeShowsNumberAndCommit(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.NeedLinux(t, "the rules of a release")
 	number, s := releaseNumber(t), newSource(t, t.TempDir())
 	expect := func(what string, s source, wantProgram, wantDeb string, variables ...string) {
@@ -117,6 +119,7 @@ var earlierPackages = []string{
 }
 
 func TestEveryPackageUpgradesTheEarlierOnes(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.NeedLinux(t, "the rules of a release")
 	dpkg := testkit.NeedProgram(t, "dpkg")
 	s, earlier := newSource(t, t.TempDir()), earlierPackages

@@ -137,9 +137,16 @@ func empty(t testing.TB, cluster *config.Cluster) *Ledger {
 	return l
 }
 
+// SkipsRestoreCheck turns off the replay of every test's ledger at its end, which takes a third of the
+// test's time. A package's TestMain may set it for the quick run.
+var SkipsRestoreCheck bool
+
 // checkRestore checks on a test's ledger that a state restored from a snapshot in the middle
 // continues like the state that applied every leaf.
 func (l *Ledger) checkRestore() {
+	if SkipsRestoreCheck {
+		return
+	}
 	if l.T.Failed() || l.State.Size() != uint64(len(l.Leaves)) {
 		return // the test replaced the state
 	}

@@ -96,6 +96,7 @@ func isConfirmed(t *testing.T, file string) bool {
 
 // TestAReleasedTrendGetsItsProofs follows the last line of the audit of a trend that 0.11.0 stored without them.
 func TestAReleasedTrendGetsItsProofs(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := unpack(t, provenStudy)
 	q := openQuerier(t, dir, openVerifier(t, dir))
 	q.Now = func() time.Time { return afterReleases }

@@ -15,6 +15,7 @@ import (
 	"statnet/roles/node/numbered"
 	"statnet/roles/querier"
 	"statnet/roles/querier/outcome"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -22,6 +23,7 @@ import (
 // TestPackedTrendsAreRestored restores a ledger.state of format 5, in which 4ae13a3c has packed the four trends of the day
 // before. They must be those that its `ledger log` listed, and the state must be that of a replay.
 func TestPackedTrendsAreRestored(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := unpack(t, deskWard)
 	file := testkit.Read(t, dir, "gw-1/data/ledger.state")
 	snapshot := file[merkle.HashSize : len(file)-4] // between root and checksum
@@ -52,6 +54,7 @@ func TestPackedTrendsAreRestored(t *testing.T) {
 
 // TestAReleasedPolicyLendsItsPatch compares the policy in force with what `patient list` of 4ae13a3c printed.
 func TestAReleasedPolicyLendsItsPatch(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := unpack(t, deskWard)
 	var printed struct {
 		Patients []struct {
@@ -77,6 +80,7 @@ func TestAReleasedPolicyLendsItsPatch(t *testing.T) {
 // TestAStoredPageStaysComparable renders a result of 4ae13a3c again. The dashboard compares two pages only if they have
 // the same Whom, and the same name of their first figure.
 func TestAStoredPageStaysComparable(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := unpack(t, deskWard)
 	printed := readAnswer(t, filepath.Join(dir, "answer.json"))
 	q := openQuerier(t, dir, openVerifier(t, dir))

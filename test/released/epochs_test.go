@@ -24,6 +24,7 @@ const researchEpochs = 4
 // TestReceiptsKeepTheirEpochProofs audits the receipts of a variance and a trend of 27463914
 // offline. It counts the proofs, because the variance lacks its key, and so exits with 3 in any case.
 func TestReceiptsKeepTheirEpochProofs(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := unpack(t, researchCluster)
 	receipts := match(t, dir, "dr-a/data/queries/*/receipt.tar")
 	must.Equal(t, len(receipts), 2)

@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	"statnet/chain/fsm"
+	"statnet/test/level"
 )
 
 // TestHoldingsOfReleasedLedgers: the holdings of each patient end at the gateway in force.
 func TestHoldingsOfReleasedLedgers(t *testing.T) {
+	level.SkipIfQuick(t)
 	root := unpack(t, "released-c94b860")
 	for _, dir := range []string{root, filepath.Join(root, "updated"), unpack(t, "released-fa279e18")} {
 		v := openVerifier(t, dir)

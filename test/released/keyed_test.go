@@ -88,6 +88,7 @@ func falsify(t *testing.T, dir, file, querier, figure string) string {
 // TestReleasedChainsCanContinue checks what a gateway of d79b8f2c or 2e14dd07 needs to prove its next
 // epoch: each commitment is the one that the verifier accepted, and opens to the stored sums.
 func TestReleasedChainsCanContinue(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, release := range []string{keyedCluster, provenStudy} {
 		t.Run(release, func(t *testing.T) { checkChains(t, unpack(t, release)) })
 	}
@@ -117,6 +118,7 @@ func checkChains(t *testing.T, dir string) {
 }
 
 func TestAGatewayRemembersItsProofKeys(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, release := range []string{keyedCluster, provenStudy} {
 		dir := unpack(t, release)
 		got, err := openStore(t, dir).ProofKeys()
@@ -128,6 +130,7 @@ func TestAGatewayRemembersItsProofKeys(t *testing.T) {
 // TestAPackedTrendKeepsItsFiguresAndCohorts loads the querier's stored result, which has the trends
 // in packed form.
 func TestAPackedTrendKeepsItsFiguresAndCohorts(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := unpack(t, keyedCluster)
 	q := openQuerier(t, dir, openVerifier(t, dir))
 	kept, err := q.Find(readAnswer(t, filepath.Join(dir, "answer-course.json")).ID)

@@ -10,6 +10,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/event"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -28,6 +29,7 @@ func TestProtocol7IsFrozen(t *testing.T) {
 
 // TestStaysOfProtocol7 checks which gateway answers for which time of the moved and the discharged patients.
 func TestStaysOfProtocol7(t *testing.T) {
+	level.SkipIfQuick(t)
 	before, after := record.Span{To: uint64(handover.Unix())}, record.Span{From: uint64(handover.Unix()), To: record.Always}
 	moved := map[string]record.Span{"gateway/gw-1": before, "gateway/gw-2": after}
 	for _, tt := range []struct {

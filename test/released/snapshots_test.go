@@ -12,6 +12,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/merkle"
 	"statnet/chain/record"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -37,6 +38,7 @@ func (s storedState) dropFormat4() {
 // stored, plus the stays and the officers' keys. A restored state goes on behind the ROSTER of the newest
 // protocol like a replayed one.
 func TestSnapshotsAcrossTheUpgrade(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, release := range slices.Concat(withProtocol5, withProtocol6, []string{"released-c37d8ccb/replaced"}) {
 		dir := unpack(t, release)
 		file := testkit.Read(t, dir, "v1/data/ledger.state")

@@ -231,6 +231,7 @@ func TestAWrongDerivedFileBlamesNoContributor(t *testing.T) {
 
 // TestTheBeaconsDependOnTheNoncesAndNotOnTheirSignatures guards against a last contributor that tries many signatures.
 func TestTheBeaconsDependOnTheNoncesAndNotOnTheirSignatures(t *testing.T) {
+	level.SkipIfQuick(t)
 	f := begun(t, "server/s1")
 	f.advance(t, 5)
 	c := f.open(t)

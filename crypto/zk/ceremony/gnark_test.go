@@ -18,6 +18,7 @@ import (
 	"github.com/consensys/gnark/frontend/cs/r1cs"
 
 	"statnet/crypto/zk/msm"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -62,6 +63,7 @@ func serialised(t *testing.T, v io.WriterTo) []byte {
 
 // TestStepsGiveGnarksPoints applies the same factors with both, in a phase 1 that is larger than the circuit's domain.
 func TestStepsGiveGnarksPoints(t *testing.T) {
+	level.SkipIfQuick(t)
 	ccs, err := frontend.Compile(ecc.BN254.ScalarField(), r1cs.NewBuilder, &mixed{})
 	must.OK(t, err)
 	c := circuit{"mixed", ccs.(*cs.R1CS)}
