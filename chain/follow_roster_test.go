@@ -13,6 +13,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -26,6 +27,7 @@ func forkedBy(l *fsmtest.Ledger, id string) *record.Evidence {
 // TestShownEvidence checks that a reader with evidence against v1 needs q other
 // cosignatures from then on, and that its existing copy stays valid.
 func TestShownEvidence(t *testing.T) {
+	level.SkipIfQuick(t)
 	l, id := ledgertest.Asking(t, 1)
 	before := l.State.Size()
 	file := copiedFile(t, l, before)

@@ -5,10 +5,12 @@ import (
 	"time"
 
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestTheLastQueryIsFoundPackedOrNot(t *testing.T) {
+	level.SkipIfQuick(t)
 	l, ids := watched(t, 2)
 	want := time.Unix(int64(l.State.PeekQuery(ids[1]).T0/1000), 0)
 	must.Equal(t, l.State.LastQueryTime(fsmtest.Doctor), want)

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -95,6 +96,7 @@ func TestCheckBeforeApproval(t *testing.T) {
 
 // TestTooMuchEvidence checks that one fault yields at most 16 EVIDENCE records.
 func TestTooMuchEvidence(t *testing.T) {
+	level.SkipIfQuick(t)
 	l := newLedger(t)
 	id := l.Ask(l.QueryRecord())
 	for i := range uint8(16) {

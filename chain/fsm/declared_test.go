@@ -8,10 +8,12 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestDeclarations(t *testing.T) {
+	level.SkipIfQuick(t)
 	declaring := func(spans func(window record.Span) []record.Span) func(*fsm.Query, *record.Answer) {
 		return func(q *fsm.Query, a *record.Answer) {
 			a.Recorded = slices.Repeat([]record.Epochs{record.EncodeEpochs(spans(q.Record.Window()))}, len(a.AllPatients()))

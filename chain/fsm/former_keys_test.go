@@ -7,10 +7,12 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestFormerKeysAreThoseThatMayHaveStoredAPatient(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := movedWard(t, fsmtest.Options{}) // p-0001 has moved from gw-1 to gw-2
 	enrol := func(path, signer string) fsm.FormerKey {
 		key, _ := w.State.Cluster().RecordKey(path)

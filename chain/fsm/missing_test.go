@@ -9,6 +9,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -80,6 +81,7 @@ func TestAGapHasTheReasonOfTheFirstAttempt(t *testing.T) {
 }
 
 func TestWhatTheLedgerSaysAResultLacks(t *testing.T) {
+	level.SkipIfQuick(t)
 	lacks := func(w timedWard, querier string) []string {
 		return w.missing(w.answered(w.ask(querier, 0, 120), nil), nil)
 	}

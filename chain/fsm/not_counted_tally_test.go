@@ -8,6 +8,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -26,6 +27,7 @@ func askWithOneNotCounted(l *fsmtest.Ledger) (id record.Hash, list []byte) {
 }
 
 func TestAQueryThatAGatewayHasNotCountedUsesUpNothing(t *testing.T) {
+	level.SkipIfQuick(t)
 	l := fsmtest.Keyed(t, fsmtest.Options{Statistics: "variance, rmssd"})
 	for range 40 { // more than the limit of repeats
 		id, list := askWithOneNotCounted(l)

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -140,6 +141,7 @@ func TestANodesOwnPolicyDecidesOnPatients(t *testing.T) {
 }
 
 func TestPatientsWaitsForEveryGateway(t *testing.T) {
+	level.SkipIfQuick(t)
 	withoutOne := func(cause record.Cause) func(*fsmtest.Ledger, record.Hash) *record.Answer {
 		return func(l *fsmtest.Ledger, id record.Hash) *record.Answer {
 			return l.AnswerWithout(id, gw1, cause, l.Own(gw1)[0])

@@ -93,6 +93,7 @@ policy:
 // after eight days. Keys that were in use stay, and so does the newest generation, which numbers
 // the next one.
 func TestFailedKeyGenerationsAreForgotten(t *testing.T) {
+	level.SkipIfQuick(t)
 	for protocol, want := range map[int][]uint64{fsm.TallyVersion: {1, 2, 3, 4, 5}, int(fsm.KeygenPruning): {1, 4, 5}} {
 		l := ledgerOf(t, fsmtest.Options{Protocol: protocol})
 		abort := func(generation uint64) {

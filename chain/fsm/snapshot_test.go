@@ -113,6 +113,7 @@ func receipt(cluster *config.Cluster, ledger [][]byte, q *fsm.Query, key *fsm.Ke
 
 // TestReplayOfAQuery checks that the leaves of a receipt reproduce the query's state.
 func TestReplayOfAQuery(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, proofs := range []bool{false, true} {
 		l, ids := stations(t, proofs)
 		for _, id := range ids {

@@ -123,6 +123,7 @@ func (w timedWard) replayed(id record.Hash) *fsm.Query {
 
 // TestStays changes the place of p-0001 from minute 62 on.
 func TestStays(t *testing.T) {
+	level.SkipIfQuick(t)
 	const p = "p-0001"
 	for name, tt := range map[string]struct {
 		protocol int
@@ -245,6 +246,7 @@ func TestAnEmptyCohortKeepsItsPast(t *testing.T) {
 // TestAnOldMembershipEndsOnTheHour changes the ward at minute 82. Gateways keep their sums of that edge
 // unless they have thinned them out before they learn of it.
 func TestAnOldMembershipEndsOnTheHour(t *testing.T) {
+	level.SkipIfQuick(t)
 	exact, hourly := []string{"gw-1 0..80", "gw-1 80..180"}, []string{"gw-1 0..60", "gw-1 120..180"}
 	for name, tt := range map[string]struct {
 		upgradedOn int // day; 0 is before the change

@@ -8,11 +8,13 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // TestAReceiptReachesAllFrom asks for all intervals after an upgrade, and after new keys.
 func TestAReceiptReachesAllFrom(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, proofs := range []bool{false, true} {
 		t.Run(fmt.Sprint("proofs ", proofs), func(t *testing.T) {
 			l := fsmtest.Keyed(t, fsmtest.Options{Protocol: 7, Proofs: proofs, Statistics: "variance, rmssd"})

@@ -29,6 +29,7 @@ func older(t testing.TB, name string) (data []byte, policy note.Policy) {
 // TestOlderReceipts checks that the reports match those of the build that wrote the receipts,
 // except for its count of votes and the advice about the key.
 func TestOlderReceipts(t *testing.T) {
+	level.SkipIfQuick(t)
 	hctx := orFatal(he.New(he.Std4096()))(t)
 	for _, name := range []string{"rules-1", "rules-3", "rules-4"} {
 		data, policy := older(t, name)

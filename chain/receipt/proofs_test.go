@@ -14,6 +14,7 @@ import (
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -186,6 +187,7 @@ func (f *provenFixture) reverifyRefusals(t *testing.T, good *receipt.Receipt, ke
 // TestReceiptWithKeyProofs checks that a receipt holds the BATCH that accepted the key, that this
 // cannot be removed, and that its list is not needed.
 func TestReceiptWithKeyProofs(t *testing.T) {
+	level.SkipIfQuick(t)
 	f := newReal(t, true)
 	batches := map[uint64]bool{} // by leaf: in the receipt
 	for i, leaf := range f.Leaves {

@@ -65,6 +65,7 @@ func TestTernaryDistribution(t *testing.T) {
 }
 
 func TestSmudgeDistribution(t *testing.T) {
+	level.SkipIfQuick(t)
 	c := std(t)
 	p := c.newPoly()
 	bound := new(big.Int).Lsh(big.NewInt(1), smudgeBits)
@@ -131,6 +132,7 @@ func TestFreshNoise(t *testing.T) {
 // TestOpenedNoise checks that the noise that a querier sees is as wide as the smudging noise of all
 // active servers: variance t·2^144/3.
 func TestOpenedNoise(t *testing.T) {
+	level.SkipIfQuick(t)
 	c := std(t)
 	c.rand = katReader("stat-opened")
 	for _, com := range []Committee{{3, 2}, {5, 5}} {

@@ -72,12 +72,10 @@ func compileOmitting(t testing.TB, name Circuit, omit func(group) bool) *compile
 func TestEachAttackNeedsItsGroupGone(t *testing.T) {
 	for name, list := range attacks {
 		without := map[group]*compiled{}
-		triedGroups := map[group]bool{}
+		if level.Quick() {
+			list = list[:2]
+		}
 		for _, at := range list {
-			if level.Quick() && triedGroups[at.stops] {
-				continue
-			}
-			triedGroups[at.stops] = true
 			t.Run(string(name)+"/"+at.name, func(t *testing.T) {
 				f := at.forge(t)
 				must.Equal(t, f.st.circuit(), name)

@@ -16,6 +16,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/strip"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -125,6 +126,7 @@ func storedEvents(t *testing.T, s *store.Store, want trend) (events []event.Even
 // TestAnOpenEpochIsResumed continues the epoch in which the release was stopped. Its findings stay, and
 // the epoch has notes of version 2, because the release did not look for AF.
 func TestAnOpenEpochIsResumed(t *testing.T) {
+	level.SkipIfQuick(t)
 	const patient = "p-0001"
 	closeAfter := func(traces func(k int64) []strip.Trace) *event.Summary {
 		s := openStore(t, unpack(t, "released-c37d8ccb-no-proofs"))

@@ -72,6 +72,7 @@ func TestNotesHoldThePrintedAF(t *testing.T) {
 // TestAnOpenEpochOfIntervalsIsClosed continues and closes an epoch of a patient without ECG, whose findings the code of
 // d0e2723e has left in the bucket "foundrr".
 func TestAnOpenEpochOfIntervalsIsClosed(t *testing.T) {
+	level.SkipIfQuick(t)
 	const patient = "p-0006"
 	s := openStoreOf(t, unpack(t, provenWard), "gw-2")
 	open, err := s.ClosedThrough(patient)

@@ -5,12 +5,14 @@ import (
 	"testing"
 
 	"statnet/chain/fsm"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // TestReplacedServer opens a cluster in which s4 took the place of s3. The results under the retired
 // key and under the new one are read again.
 func TestReplacedServer(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := unpack(t, "released-c37d8ccb/replaced")
 	readFiles(t, dir)
 	v := openVerifier(t, dir)

@@ -7,12 +7,14 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // TestStaysAfterTheUpgrade upgrades the ledger of [twoGateways]. The gateways that hold the patients then
 // answer for all earlier time, and a query about that time names the stays that it cannot read.
 func TestStaysAfterTheUpgrade(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := unpack(t, twoGateways)
 	cfg, v := verifierConfig(t, dir), openVerifier(t, dir)
 	var size uint64

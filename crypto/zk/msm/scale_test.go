@@ -56,6 +56,7 @@ func TestLagrangeMatchesTheScalarField(t *testing.T) {
 }
 
 func TestRandomSumInG2MatchesItsWeights(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := rand.New(rand.NewPCG(13, 14))
 	for _, n := range []int{0, 1, 300} {
 		for _, points := range sources() {
