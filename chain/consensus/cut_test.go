@@ -101,6 +101,7 @@ func (s slowClocks) ClaimTime(ctx context.Context, id string, previous uint64) (
 
 // TestSlowClocks checks that ledger time still advances, though late, when every verifier is slow.
 func TestSlowClocks(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	h := started(t, fsmtest.Options{}, func(c *Config) { c.Peers = slowClocks{c.Peers, refreshWait + 100*time.Millisecond} })
 	h.cosigned(2)
@@ -108,6 +109,7 @@ func TestSlowClocks(t *testing.T) {
 
 // TestOneCutForAll checks that records that wait for fresh ledger time share one CUT.
 func TestOneCutForAll(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	h := started(t, fsmtest.Options{}, nil)
 	index := h.write("v2", 1)
@@ -153,6 +155,7 @@ func (c heldConn) Write(data []byte) (int, error) {
 // TestACutDoesNotWaitForItsRecord keeps a QUERY from the followers. The leader must store its CUT and
 // append it behind the QUERY, but may apply neither.
 func TestACutDoesNotWaitForItsRecord(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	nonce := [16]byte([]byte("a nonce to watch"))
 	held, release := context.WithCancel(t.Context())
@@ -262,6 +265,7 @@ func TestOnlyALedgerWithBarriersHasTheLongCommitTimeout(t *testing.T) {
 // TestAPendingChangeOfVerifiersDoesNotHoldUpTheUpgrade checks that only a ledger that awaits its
 // upgrade is filled up to the change's size.
 func TestAPendingChangeOfVerifiersDoesNotHoldUpTheUpgrade(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	for protocol, isFilled := range map[int]bool{fsm.Version: false, fsm.Version - 1: true} {
 		h := started(t, fsmtest.Options{Protocol: protocol}, nil)

@@ -15,12 +15,14 @@ import (
 	"statnet/chain/internal/ledgertest"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // TestUpdateAmongLiars has v4 claim more leaves than it serves, or serve them
 // to only some peers.
 func TestUpdateAmongLiars(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	more := func(body []byte, honest func() ([]byte, error)) ([]byte, error) {
 		var asked, b record.RosterBody
@@ -95,6 +97,7 @@ func TestBadApproval(t *testing.T) {
 // TestNobodyApproves checks that no verifier approves a proposal that no honest
 // leader makes, nor any while a roster change is pending.
 func TestNobodyApproves(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	u := newUpdating(t)
 	n := u.openNew("v1")
@@ -124,6 +127,7 @@ func TestNobodyApproves(t *testing.T) {
 // TestChangeOfVerifiersWaits checks that the older builds must complete a
 // pending roster change first.
 func TestChangeOfVerifiersWaits(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	u := newUpdating(t)
 	u.start()
@@ -184,6 +188,7 @@ func TestFirstValidEntryCounts(t *testing.T) {
 // TestTooFewToBegin has three of five verifiers elect a leader, although four
 // must approve. Only that leader's requests are approved.
 func TestTooFewToBegin(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	h := newHarness(t, fsmtest.Options{Verifiers: 5, Quorum: 4, Protocol: fsm.BatchVersion}, looseState)
 	h.start("v1", "v2", "v3")

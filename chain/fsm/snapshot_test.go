@@ -12,6 +12,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -48,6 +49,9 @@ func stations(t *testing.T, proofs bool) (l *fsmtest.Ledger, ids []record.Hash) 
 // answers like the original.
 func TestRestoredAnywhere(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
+		if level.Quick() && !proofs {
+			continue
+		}
 		l, ids := stations(t, proofs)
 		l.Ask(l.QueryRecord())
 		folded := fsm.New(l.Cluster)
@@ -109,6 +113,7 @@ func receipt(cluster *config.Cluster, ledger [][]byte, q *fsm.Query, key *fsm.Ke
 
 // TestReplayOfAQuery checks that the leaves of a receipt reproduce the query's state.
 func TestReplayOfAQuery(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, proofs := range []bool{false, true} {
 		l, ids := stations(t, proofs)
 		for _, id := range ids {

@@ -29,6 +29,7 @@ func older(t testing.TB, name string) (data []byte, policy note.Policy) {
 // TestOlderReceipts checks that the reports match those of the build that wrote the receipts,
 // except for its count of votes and the advice about the key.
 func TestOlderReceipts(t *testing.T) {
+	level.SkipIfQuick(t)
 	hctx := orFatal(he.New(he.Std4096()))(t)
 	for _, name := range []string{"rules-1", "rules-3", "rules-4"} {
 		data, policy := older(t, name)
@@ -83,6 +84,7 @@ func TestOlderReceipts(t *testing.T) {
 // same report if the record decided nothing: votes, servers' sums and shares that others replaced,
 // upgrades, and a patient's commitments from before a new disk.
 func TestOlderReceiptsAreWhole(t *testing.T) {
+	level.SkipIfQuick(t)
 	spare := func(e record.Envelope) bool {
 		s, sample := e.Payload.(*record.Sample)
 		return sample && len(s.Anew) > 0 || slices.Contains([]record.Type{record.TypeCut, record.TypeVerdict, record.TypeAggregate, record.TypeKeySwitch, record.TypeRoster}, e.Type)

@@ -18,6 +18,7 @@ import (
 	"statnet/ecg/strip"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -72,6 +73,7 @@ func TestAReceiptOpensATrend(t *testing.T) {
 // TestPausesOfVersion2 checks that they are listed like those of version 1, and that an omitted
 // list gives a warning.
 func TestPausesOfVersion2(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, omitted := range []bool{false, true} {
 		f, key, sealed := trendOf(t, stat.Totals{N: 400, S1: 300_000, OBS: 300, Pauses: 1}, func(o *strip.Opening) {
 			if o.Notes.Events = (&event.Summary{VentricularBeats: 7}); omitted {
@@ -126,6 +128,7 @@ func trendsIn(t testing.TB, r *receipt.Receipt, report *receipt.Report) (all []s
 
 // TestADiskFaultBlamesNoGateway fails each read of an archive in turn, and then changes a sealed trend on disk.
 func TestADiskFaultBlamesNoGateway(t *testing.T) {
+	level.SkipIfQuick(t)
 	f, key, sealed := trendOf(t, stat.Totals{N: 400, S1: 300_000, OBS: 300})
 	report := orFatal(receipt.Check(f.receipt, f.policy))(t)
 	f.openTrends(report, key, sealed)

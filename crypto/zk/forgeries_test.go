@@ -72,6 +72,9 @@ func compileOmitting(t testing.TB, name Circuit, omit func(group) bool) *compile
 func TestEachAttackNeedsItsGroupGone(t *testing.T) {
 	for name, list := range attacks {
 		without := map[group]*compiled{}
+		if level.Quick() {
+			list = list[:2]
+		}
 		for _, at := range list {
 			t.Run(string(name)+"/"+at.name, func(t *testing.T) {
 				f := at.forge(t)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -43,6 +44,7 @@ func wantAnswer(t testing.TB, sh shape, st AnswerStatement, w AnswerWitness) {
 }
 
 func TestAnswersOfOneToSixteenPatients(t *testing.T) {
+	level.SkipIfQuick(t)
 	forShapes(t, toyShapes, testAnswersOfOneToSixteenPatients)
 }
 
@@ -57,7 +59,10 @@ func testAnswersOfOneToSixteenPatients(t *testing.T, sh shape) {
 }
 
 // TestEverySelectionBit checks that each selection bit reveals its own values and nothing else.
-func TestEverySelectionBit(t *testing.T) { forShapes(t, toyShapes, testEverySelectionBit) }
+func TestEverySelectionBit(t *testing.T) {
+	level.SkipIfQuick(t)
+	forShapes(t, toyShapes, testEverySelectionBit)
+}
 
 func testEverySelectionBit(t *testing.T, sh shape) {
 	bits := []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 20, 21, 43}
@@ -239,6 +244,7 @@ func TestLargestSumsOfAllIntervals(t *testing.T) {
 }
 
 func TestSharesOfEveryOwner(t *testing.T) {
+	level.SkipIfQuick(t)
 	forShapes(t, slices.Concat(toyShapes, tailShapes), func(t *testing.T, sh shape) {
 		for owned := range maxKeys + 1 {
 			st, w := newSampler(sh, uint64(owned)).keySwitch(owned)
@@ -254,7 +260,10 @@ func wantShare(t testing.TB, sh shape, st KeySwitchStatement, w KeySwitchWitness
 	wantSolved(t, sh, st, a)
 }
 
-func TestExtremesOfAShare(t *testing.T) { forShapes(t, tailShapes, testExtremesOfAShare) }
+func TestExtremesOfAShare(t *testing.T) {
+	level.SkipIfQuick(t)
+	forShapes(t, tailShapes, testExtremesOfAShare)
+}
 
 func testExtremesOfAShare(t *testing.T, sh shape) {
 	s := newSampler(sh, 12)

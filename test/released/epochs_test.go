@@ -12,6 +12,7 @@ import (
 	"statnet/commands"
 	"statnet/roles/node/backup"
 	"statnet/roles/querier"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -23,6 +24,7 @@ const researchEpochs = 4
 // TestReceiptsKeepTheirEpochProofs audits the receipts of a variance and a trend of 27463914
 // offline. It counts the proofs, because the variance lacks its key, and so exits with 3 in any case.
 func TestReceiptsKeepTheirEpochProofs(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := unpack(t, researchCluster)
 	receipts := match(t, dir, "dr-a/data/queries/*/receipt.tar")
 	must.Equal(t, len(receipts), 2)
@@ -41,6 +43,7 @@ func TestReceiptsKeepTheirEpochProofs(t *testing.T) {
 }
 
 func TestAVerifierKeepsItsPacks(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, release := range []string{researchCluster, keyedCluster, provenStudy} {
 		auditEpochs(t, unpack(t, release))
 	}
@@ -48,6 +51,7 @@ func TestAVerifierKeepsItsPacks(t *testing.T) {
 
 // TestABackupKeepsItsPacks gives the verifier the index that a restore makes of the backup.
 func TestABackupKeepsItsPacks(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, archive := range []string{researchArchive, studyArchive} {
 		t.Run(archive, func(t *testing.T) { restorePacks(t, unpack(t, archive)) })
 	}
