@@ -31,11 +31,20 @@ func TestFaultsFitTheSource(t *testing.T) {
 	}
 }
 
+// contents holds the files that match a pattern, by name, because many faults share a package.
+var contents = map[string]map[string][]byte{}
+
 // having lists the files that have a text, as often as they have it.
 func having(t *testing.T, pattern, text string) (files []string) {
-	all, _ := filepath.Glob(pattern) // a wrong pattern has none
-	for _, file := range all {
-		files = append(files, slices.Repeat([]string{file}, bytes.Count(testkit.Read(t, file), []byte(text)))...)
+	if contents[pattern] == nil {
+		contents[pattern] = map[string][]byte{}
+		all, _ := filepath.Glob(pattern) // a wrong pattern has none
+		for _, file := range all {
+			contents[pattern][file] = testkit.Read(t, file)
+		}
+	}
+	for file, content := range contents[pattern] {
+		files = append(files, slices.Repeat([]string{file}, bytes.Count(content, []byte(text)))...)
 	}
 	return files
 }

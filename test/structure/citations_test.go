@@ -2,8 +2,6 @@ package structure
 
 import (
 	"go/ast"
-	"go/parser"
-	"go/token"
 	"os"
 	"path"
 	"path/filepath"
@@ -136,8 +134,7 @@ func indexRepository(t *testing.T) *repositoryIndex {
 	t.Helper()
 	x := &repositoryIndex{paths: files(t, ".go"), names: map[string]bool{}, words: map[string]bool{}}
 	for _, file := range x.paths {
-		tree, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
-		must.OK(t, err)
+		tree := parsed(t, file)
 		x.addDeclarations(tree)
 		x.addUses(tree, strings.HasSuffix(file, "_test.go") || strings.HasPrefix(file, "test/"))
 	}

@@ -50,9 +50,8 @@ func TestNoTestReadsTheTimeOfDay(t *testing.T) {
 	t.Chdir(root)
 	used := map[string]bool{}
 	for _, folder := range testFolders(t) {
-		fset := token.NewFileSet()
-		for _, at := range clockReads(parseTests(t, fset, folder)) {
-			position, allowed := fset.Position(at), false
+		for _, at := range clockReads(parseTests(t, folder)) {
+			position, allowed := positions.Position(at), false
 			for pattern := range realClock {
 				if ok, _ := filepath.Match(filepath.FromSlash(pattern), position.Filename); ok {
 					used[pattern], allowed = true, true
@@ -108,13 +107,11 @@ func testFolders(t *testing.T) []string {
 	return slices.Sorted(maps.Keys(folders))
 }
 
-func parseTests(t *testing.T, fset *token.FileSet, folder string) (trees []*ast.File) {
+func parseTests(t *testing.T, folder string) (trees []*ast.File) {
 	files, err := filepath.Glob(filepath.Join(folder, "*_test.go"))
 	must.OK(t, err)
 	for _, file := range files {
-		tree, err := parser.ParseFile(fset, file, nil, parser.SkipObjectResolution)
-		must.OK(t, err)
-		trees = append(trees, tree)
+		trees = append(trees, parsed(t, file))
 	}
 	return trees
 }

@@ -19,9 +19,7 @@ func TestChecksStateOneRuleOnALine(t *testing.T) {
 		if !slices.Contains(validators, f.folder) {
 			continue
 		}
-		positions := token.NewFileSet()
-		tree, err := parser.ParseFile(positions, f.path, nil, 0)
-		must.OK(t, err)
+		tree := parsed(t, f.path)
 		for n := range ast.Preorder(tree) {
 			if e, ok := n.(*ast.BinaryExpr); ok && !isLegible(e) {
 				t.Errorf("%s: the condition mixes && and ||, or has more than three operands; name its parts", positions.Position(e.Pos()))

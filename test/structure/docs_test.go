@@ -118,9 +118,14 @@ func TestLinksLeadSomewhere(t *testing.T) {
 		}
 	}
 	for _, file := range files(t, ".go") {
-		for _, name := range page.FindAllString(read(t, file), -1) {
-			if _, err := os.Stat(name); err != nil {
-				t.Errorf("%s names %s, which is not there", file, name)
+		for line := range strings.Lines(read(t, file)) {
+			if !strings.Contains(line, "docs/") { // far quicker than the pattern
+				continue
+			}
+			for _, name := range page.FindAllString(line, -1) {
+				if _, err := os.Stat(name); err != nil {
+					t.Errorf("%s names %s, which is not there", file, name)
+				}
 			}
 		}
 	}
@@ -158,8 +163,15 @@ func links(text string) (targets []string) {
 	return targets
 }
 
+// anchorsOfText spares searching a page again for every link to it.
+var anchorsOfText = map[string][]string{}
+
 // anchors returns the link anchors that GitHub generates for a page's headings.
-func anchors(text string) (names []string) {
+func anchors(text string) []string {
+	names, ok := anchorsOfText[text]
+	if ok {
+		return names
+	}
 	count := map[string]int{}
 	for _, m := range heading.FindAllStringSubmatch(codeBlock.ReplaceAllString(text, ""), -1) {
 		name := strings.ReplaceAll(notInSlug.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-")
@@ -170,6 +182,7 @@ func anchors(text string) (names []string) {
 		}
 		names = append(names, name)
 	}
+	anchorsOfText[text] = names
 	return names
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/testkit"
@@ -22,6 +23,7 @@ if [ "$1" = env ]; then echo "$GOFLAGS"; elif [ "$1" != list ]; then echo "CGO_E
 // TestDependenciesAreCompiledOnce checks that the targets for this machine, and the builds that
 // tests start, agree on every setting that is part of a key in Go's build cache.
 func TestDependenciesAreCompiledOnce(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.NeedProgram(t, "make")
 	makefile := testkit.Read(t, filepath.Join(root, "Makefile"))
 	packaging := testkit.Read(t, filepath.Join(root, "deploy/release.mk"))
@@ -65,6 +67,7 @@ func TestDependenciesAreCompiledOnce(t *testing.T) {
 }
 
 func TestOnlyTheCompilerOfTheDemoGetsALargerHeap(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.NeedProgram(t, "make")
 	t.Setenv("GO", "go")
 	t.Setenv("MAKEFLAGS", "")

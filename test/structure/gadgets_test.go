@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -13,6 +14,7 @@ import (
 // TestThreatModelNamesTheLinkedGadgets keeps the evidence that gnark's advisories do not reach
 // statnet. Before you add a gadget to the page, read the advisories against it.
 func TestThreatModelNamesTheLinkedGadgets(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Chdir(root)
 	packages, err := exec.CommandContext(t.Context(), "go", "list", "-deps", ".").Output()
 	must.OK(t, err)

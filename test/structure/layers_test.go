@@ -4,6 +4,7 @@ package structure
 
 import (
 	"fmt"
+	"go/ast"
 	"go/parser"
 	"go/token"
 	"io/fs"
@@ -313,9 +314,8 @@ func sources(t *testing.T) []source {
 		if !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
 			return nil
 		}
-		s, err := parse(filepath.ToSlash(file))
-		out = append(out, s)
-		return err
+		out = append(out, sourceOf(t, filepath.ToSlash(file)))
+		return nil
 	})
 	must.OK(t, err)
 	if len(out) < 20 {
@@ -338,22 +338,33 @@ func skip(dir, name string) error {
 	return nil
 }
 
-func parse(file string) (source, error) {
-	s := source{path: file, folder: path.Dir(file)}
-	tree, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.ImportsOnly)
-	if err != nil {
-		return s, err
+// The tests share the syntax trees of the repository's files, so none may change a tree or run in parallel.
+var (
+	positions   = token.NewFileSet()
+	parsedFiles = map[string]*ast.File{}
+)
+
+// parsed returns the syntax tree of a file, whose path is relative to the root.
+func parsed(t *testing.T, file string) *ast.File {
+	t.Helper()
+	if parsedFiles[file] == nil {
+		tree, err := parser.ParseFile(positions, file, nil, parser.SkipObjectResolution)
+		must.OK(t, err)
+		parsedFiles[file] = tree
 	}
-	for _, i := range tree.Imports {
+	return parsedFiles[file]
+}
+
+func sourceOf(t *testing.T, file string) source {
+	s := source{path: file, folder: path.Dir(file)}
+	for _, i := range parsed(t, file).Imports {
 		name, err := strconv.Unquote(i.Path.Value)
-		if err != nil {
-			return s, err
-		}
+		must.OK(t, err)
 		if target, ok := strings.CutPrefix(name, module+"/"); ok {
 			s.ours = append(s.ours, target)
 		} else {
 			s.others = append(s.others, name)
 		}
 	}
-	return s, nil
+	return s
 }

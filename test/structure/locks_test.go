@@ -1,11 +1,10 @@
 package structure
 
 import (
-	"bytes"
 	"go/ast"
 	"go/parser"
-	"go/printer"
 	"go/token"
+	"go/types"
 	"slices"
 	"testing"
 
@@ -19,10 +18,8 @@ func TestViewsDoNotCallBack(t *testing.T) {
 	t.Chdir(root)
 	views := 0
 	for _, f := range sources(t) {
-		fset := token.NewFileSet()
-		tree, err := parser.ParseFile(fset, f.path, nil, 0)
-		must.OK(t, err)
-		n, bad := callbacks(tree, fset)
+		tree := parsed(t, f.path)
+		n, bad := callbacks(tree, positions)
 		views += n
 		for _, at := range bad {
 			t.Errorf("%s: calls what View and Until have locked", at)
@@ -57,11 +54,7 @@ var relock = []string{"Live", "Known", "RaftID"}
 // callbacks counts the functions given to View or Until with a ledger's state, and
 // lists the places where one uses the ledger that it is given by.
 func callbacks(tree *ast.File, fset *token.FileSet) (count int, bad []token.Position) {
-	text := func(n ast.Node) string {
-		var b bytes.Buffer
-		_ = printer.Fprint(&b, fset, n) // to memory
-		return b.String()
-	}
+	text := types.ExprString
 	ast.Inspect(tree, func(n ast.Node) bool {
 		call, ok := n.(*ast.CallExpr)
 		if !ok || len(call.Args) == 0 {
@@ -97,11 +90,9 @@ func callbacks(tree *ast.File, fset *token.FileSet) (count int, bad []token.Posi
 func TestNoDeferInEndlessLoops(t *testing.T) {
 	t.Chdir(root)
 	for _, f := range sources(t) {
-		fset := token.NewFileSet()
-		tree, err := parser.ParseFile(fset, f.path, nil, 0)
-		must.OK(t, err)
+		tree := parsed(t, f.path)
 		for _, at := range deferredInLoops(tree) {
-			t.Errorf("%s: deferred in a loop without an end", fset.Position(at))
+			t.Errorf("%s: deferred in a loop without an end", positions.Position(at))
 		}
 	}
 }

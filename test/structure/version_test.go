@@ -37,9 +37,7 @@ func TestVersionsAreComparedInOnePlace(t *testing.T) {
 		if isEquipment(f.folder) {
 			continue
 		}
-		fset := token.NewFileSet()
-		tree, err := parser.ParseFile(fset, f.path, nil, 0)
-		must.OK(t, err)
+		tree := parsed(t, f.path)
 		for n := range ast.Preorder(tree) {
 			if id, ok := n.(*ast.Ident); ok {
 				seen[id.Name], seen[tree.Name.Name+"."+id.Name] = true, true
@@ -49,7 +47,7 @@ func TestVersionsAreComparedInOnePlace(t *testing.T) {
 			continue
 		}
 		for _, at := range versionComparisons(tree) {
-			t.Errorf("%s: compares a ledger protocol version; name a feature in chain/fsm/version.go", fset.Position(at))
+			t.Errorf("%s: compares a ledger protocol version; name a feature in chain/fsm/version.go", positions.Position(at))
 		}
 	}
 	listed := slices.Concat(versionFields, versionKeys, versionCalls)
