@@ -11,6 +11,7 @@ import (
 	"statnet/ecg"
 	"statnet/stat"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -100,6 +101,7 @@ func jitter(r *rand.Rand, n int) (out []ecg.Beat) {
 // TestWhatIsCountedCanBeProven checks that for any beats, every epoch fits its circuit and the
 // circuit's totals equal the prefix sum.
 func TestWhatIsCountedCanBeProven(t *testing.T) {
+	level.SkipIfQuick(t)
 	for seed := range uint64(8) {
 		s := open(t)
 		r := rand.New(rand.NewPCG(seed, 7))

@@ -15,6 +15,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -69,6 +70,7 @@ func writeForEver(path string) error {
 // data survives, that each flush is atomic, that nothing is damaged, and that the prefix sums match
 // the beats.
 func TestKilledWhileFlushing(t *testing.T) {
+	level.SkipIfQuick(t)
 	path := filepath.Join(t.TempDir(), "beats.db")
 	for round := range 4 {
 		acknowledged := runAndKill(t, childEnv, path, rand.N(60*time.Millisecond))

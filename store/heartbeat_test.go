@@ -11,6 +11,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/strip"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -99,6 +100,7 @@ func lastHeartbeat(t *testing.T, s *file, c *store.HeartbeatCache) int64 {
 }
 
 func TestLastHeartbeat(t *testing.T) {
+	level.SkipIfQuick(t)
 	wide := beatsOf(stretch{seconds: 300, flags: ecg.Quality})
 	cleanFor := func(seconds int64) signal {
 		return beatsOf(stretch{seconds: 100, flags: poor}, stretch{seconds: seconds}, stretch{seconds: 10, flags: poor})

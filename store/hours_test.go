@@ -13,6 +13,7 @@ import (
 	"statnet/ecg"
 	"statnet/stat"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -61,6 +62,7 @@ func stored(t testing.TB, s *file, from, to int64) (beats []ecg.Beat) {
 
 // TestPackedBeatsAreTheSame checks that packing preserves beats, epochs and sums exactly.
 func TestPackedBeatsAreTheSame(t *testing.T) {
+	level.SkipIfQuick(t)
 	s := open(t)
 	beats, end := days(12, rand.New(rand.NewPCG(7, 7)))
 	add(t, s, store.PatientBatch{Beats: beats, Until: end.UnixMicro()})
@@ -104,6 +106,7 @@ func TestPackedBeatsAreTheSame(t *testing.T) {
 // TestOldBeatsAreForgotten checks that retention deletes old beats but nothing that an answer
 // needs.
 func TestOldBeatsAreForgotten(t *testing.T) {
+	level.SkipIfQuick(t)
 	s := open(t)
 	beats, end := days(14, rand.New(rand.NewPCG(8, 8)))
 	add(t, s, store.PatientBatch{Beats: beats, Until: end.UnixMicro(), Segments: []store.Segment{{From: start, To: start + 3600*second}, {From: start + 7200*second, To: end.UnixMicro()}},
@@ -149,6 +152,7 @@ func tidyAll(path string) error {
 
 // TestKilledWhilePacking at random moments: no beat is lost or doubled.
 func TestKilledWhilePacking(t *testing.T) {
+	level.SkipIfQuick(t)
 	s := open(t)
 	r := rand.New(rand.NewPCG(9, 9))
 	beats, end := days(16, r)
@@ -221,6 +225,7 @@ func TestFullStore(t *testing.T) {
 // TestThinnedOutByTheHour checks that after 91 days each hour keeps its last sums and
 // commitment, and that answers about whole hours do not change.
 func TestThinnedOutByTheHour(t *testing.T) {
+	level.SkipIfQuick(t)
 	s := open(t)
 	const n = 14 * 288 // epochs
 	const first = (epoch0/12 + 1) * 12

@@ -11,6 +11,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -64,6 +65,7 @@ func withoutRuns(tx *bolt.Tx) error {
 // TestRecordedEpochsSurviveUpdateAndTidy follows a store from an earlier release through the update to the
 // time when its beats are deleted and its sums are kept by the hour.
 func TestRecordedEpochsSurviveUpdateAndTidy(t *testing.T) {
+	level.SkipIfQuick(t)
 	const middle, end = firstHour + 20*288, firstHour + 21*288
 	s, r := open(t), rand.New(rand.NewPCG(6, 1))
 	worn := wearing(t, s, r, firstHour, middle)

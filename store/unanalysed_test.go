@@ -9,6 +9,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/event"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -19,6 +20,7 @@ func (g signal) crashed(restart, lost int64) signal {
 }
 
 func TestLastHeartbeatAfterACrash(t *testing.T) {
+	level.SkipIfQuick(t)
 	late, wide := heart.crashed(260, 0), beatsOf(stretch{seconds: 300, flags: ecg.Quality})
 	strayUntil := func(end int64) signal {
 		return beatsOf(stretch{seconds: 70, missing: true}, stretch{seconds: end - 70}).with(event.SignalLost, 70)

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -49,6 +50,7 @@ func (f *fakeFolder) GetDeposit(_ context.Context, _, _ uint64, w io.Writer) err
 }
 
 func TestADepositArrivesWholeOrNotAtAll(t *testing.T) {
+	level.SkipIfQuick(t)
 	node, ctx := &fakeNode{}, t.Context()
 	c := dialAs(t, "gateway/gw-1", startServer(t, "operator/op-1", node)).Issuer("op-1")
 	file := bytes.Repeat([]byte("rows"), MaxMessage)

@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/grpc/connectivity"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -45,6 +46,7 @@ func TestAbsenceCountsFromAPeersLastBytes(t *testing.T) {
 }
 
 func TestAPeerWhosePowerIsCutBecomesAbsent(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	const path = "gateway/gw-1"
 	s := startServer(t, "verifier/v1", &fakeNode{}, func(s *Server) { s.ping = keepaliveParams{time.Second, 500 * time.Millisecond} })

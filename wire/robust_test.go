@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"statnet/crypto/pki"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -64,6 +65,7 @@ func memory() int64 {
 // gRPC pings a server's client after 1 s at the least and a client's server
 // after 10 s, so the gateway's end takes longer.
 func TestBlackHole(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	short := keepaliveParams{Time: time.Second, Timeout: 500 * time.Millisecond}
 	s := startServer(t, "server/s1", &fakeNode{}, func(s *Server) { s.ping = short })
@@ -95,6 +97,7 @@ func TestDefaultKeepalive(t *testing.T) {
 // A server with 50 gateways that hold streams, one of them in an upload, and a
 // verifier that watches, stops at once.
 func TestStopWithFiftyGateways(t *testing.T) {
+	level.SkipIfQuick(t)
 	watching := make(chan struct{})
 	s := startServer(t, "server/s1", &fakeNode{wait: waitsForEver(watching)})
 	for i := range 50 {
@@ -119,6 +122,7 @@ func TestStopWithFiftyGateways(t *testing.T) {
 
 // A handler that ignores its context delays a stop by the grace and no more.
 func TestStopCutsWhatDoesNotEnd(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	release, entered := make(chan struct{}), make(chan struct{})
 	var once sync.Once

@@ -10,6 +10,7 @@ import (
 
 	"statnet/config"
 	"statnet/roles/node/clock"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -26,6 +27,7 @@ var (
 )
 
 func TestARestoreHasTheAssignmentsOfTheLastDeposit(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		for _, want := range [][]config.Patch{beforeSwap, afterSwap, {}} {
 			g.assigned.set(want)

@@ -131,6 +131,7 @@ func lostEpochs(t *testing.T, w *gatewayUnderTest, p outagePlan) (lost int) {
 // combines each with a restart at every step. The seed chooses the rest of a plan. A run without
 // the heavy tests takes every 53rd plan.
 func TestNewKeysDuringAnOutageCostAtMostOneEpoch(t *testing.T) {
+	level.SkipIfQuick(t)
 	const restartSteps = 3 * outageSteps
 	stride := 53
 	if level.Heavy() {

@@ -13,6 +13,7 @@ import (
 	"statnet/roles/gateway/intake"
 	"statnet/store"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -24,6 +25,7 @@ func (w *gatewayUnderTest) storeSourceState(t *testing.T, kind string) {
 }
 
 func TestAnAuditedAnswerWaitsForAnImport(t *testing.T) {
+	level.SkipIfQuick(t)
 	file := func(s intake.State) intake.PatchStatus {
 		return intake.PatchStatus{Patient: patient, File: true, State: s}
 	}
@@ -99,6 +101,7 @@ func TestATrendIsAnsweredDuringTheCeremony(t *testing.T) {
 
 // TestAnAuditedAnswerWaitsForTheProofsOfAFile begins with three stored epochs, of which the first is accepted.
 func TestAnAuditedAnswerWaitsForTheProofsOfAFile(t *testing.T) {
+	level.SkipIfQuick(t)
 	ask := func(_ *testing.T, w *gatewayUnderTest) { w.ask(firstEpoch) }
 	for name, tt := range map[string]struct {
 		kind string

@@ -15,6 +15,7 @@ import (
 	"statnet/roles/node/backup"
 	"statnet/roles/operator/provision"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
@@ -96,6 +97,7 @@ func TestOnlyRealRecordingsNeedACopy(t *testing.T) {
 }
 
 func TestFormerHoldersAndBackupFilesOutlastTheDisk(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		g.node = &node.Node{Config: &config.Node{Dir: w.t.TempDir()}}
 		must.OK(w.t, NoteBackupFile(g.node.Config, "gw.age", BackupFile{At: w.now(), Patients: []string{"p-1"}}))

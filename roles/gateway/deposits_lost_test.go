@@ -12,6 +12,7 @@ import (
 	"statnet/ecg"
 	"statnet/roles/node/backup"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
@@ -111,6 +112,7 @@ func (w *cardWard) damageOldRow(g *simGateway) string {
 }
 
 func TestChangesContinueInTheOldSeriesOfADamagedStore(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		before := w.heldBy(g)
 		w.damageOldRow(g)
@@ -129,6 +131,7 @@ func TestChangesContinueInTheOldSeriesOfADamagedStore(t *testing.T) {
 
 // A spare disk takes the damaged store. The series on the NAS has the row intact, and goes on when that returns.
 func TestASpareDiskDoesNotCarryDamageToTheNAS(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, isFoundBefore := range map[string]bool{"found before": true, "found on the spare disk": false} {
 		t.Run(name, func(t *testing.T) {
 			onCardWard(t, func(w *cardWard, g *simGateway) {
@@ -158,6 +161,7 @@ func TestASpareDiskDoesNotCarryDamageToTheNAS(t *testing.T) {
 
 // An erasure on the spare disk has not reached the NAS.
 func TestAnErasureReachesTheNASThatReturns(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		erased, nas := g.assignedIDs()[1], g.folder.own
 		w.discharge(erased)
@@ -175,6 +179,7 @@ func TestAnErasureReachesTheNASThatReturns(t *testing.T) {
 }
 
 func TestRetentionWaitsThirtyDaysForADamagedStore(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		kept := w.heldBy(g).Series
 		patient := w.damageOldRow(g)
@@ -200,6 +205,7 @@ func TestRetentionWaitsThirtyDaysForADamagedStore(t *testing.T) {
 }
 
 func TestAnErasureReplacesTheSeriesOfADamagedStore(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		erased := g.assignedIDs()[1]
 		w.discharge(erased)
@@ -219,6 +225,7 @@ func TestAnErasureReplacesTheSeriesOfADamagedStore(t *testing.T) {
 
 // A NAS that loses power may leave its newest file empty. The gateway still has everything, and has an hour to notice.
 func TestAnEmptyDepositIsReplaced(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		held, err := g.folder.own.Held()
 		must.OK(w.t, err)
@@ -251,6 +258,7 @@ func TestAnEmptyStoreDoesNotReplaceAnotherStoresDeposits(t *testing.T) {
 
 // The store of the spare disk loses its card too, so that only the deposits remember that it began empty.
 func TestARestoredEmptyStoreDoesNotReplaceAnotherStoresDeposits(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		nas, before := g.folder.own, w.heldBy(g)
 		w.useSpareDisk(g)
@@ -267,6 +275,7 @@ func TestARestoredEmptyStoreDoesNotReplaceAnotherStoresDeposits(t *testing.T) {
 
 // An old image of the card begins a series on a spare disk, whose number is higher than any on the NAS.
 func TestAnOldImageDoesNotReplaceLaterDeposits(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, hasNewSeries := range map[string]bool{"of its own series": false, "of a later series": true} {
 		t.Run(name, func(t *testing.T) {
 			onCardWard(t, func(w *cardWard, g *simGateway) {
@@ -292,6 +301,7 @@ func TestAnOldImageDoesNotReplaceLaterDeposits(t *testing.T) {
 
 // The same card goes on with a NAS that returns, also if d9791532, which lists no series, has filled that.
 func TestAStoreReplacesItsOwnEarlierSeries(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, isListed := range map[string]bool{"of this build": true, "of d9791532": false} {
 		t.Run(name, func(t *testing.T) {
 			onCardWard(t, func(w *cardWard, g *simGateway) {

@@ -7,12 +7,14 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // TestAnExpiredSampleCostsNoLaterEpoch covers a gateway that has proven its epochs during an outage of
 // about seven days. Only the first is too old for the ledger.
 func TestAnExpiredSampleCostsNoLaterEpoch(t *testing.T) {
+	level.SkipIfQuick(t)
 	const epochs = 10
 	for name, tt := range map[string]struct {
 		isSigned bool

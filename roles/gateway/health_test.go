@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"statnet/roles/gateway/intake"
+	"statnet/test/level"
 )
 
 // TestFault checks the health that a gateway reports, and its metric.
 func TestFault(t *testing.T) {
+	level.SkipIfQuick(t)
 	shift := func(d time.Duration) func(*gatewayUnderTest) {
 		return func(w *gatewayUnderTest) {
 			c := w.Config.Clock

@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	ecgcommand "statnet/commands/ecg"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
@@ -18,6 +19,7 @@ import (
 // TestAClusterComputesAllIntervalsOfTheFiles extends [TestAClusterComputesWhatTheFilesSay] to the sums
 // of all intervals, and its files by a pure bigeminy. It queries the first patient by name, and the cohort.
 func TestAClusterComputesAllIntervalsOfTheFiles(t *testing.T) {
+	level.SkipIfQuick(t)
 	kinds := kindsOfFiles()
 	kinds["pure bigeminy"] = drawBigeminy
 	spec := stat.Spec{Statistic: stat.Variance, Signal: stat.RR, All: true}

@@ -33,6 +33,7 @@ const studyEpoch = firstEpoch - 24
 // seeds answer from commitments. Beats must be equal, and so must the other figures, except where
 // the methods of [fileFigures] name a difference and its reason.
 func TestAClusterComputesWhatTheFilesSay(t *testing.T) {
+	level.SkipIfQuick(t)
 	forEachStudy(t, kindsOfFiles(), func(t *testing.T, w *gatewayUnderTest, files [3]drawnFile) {
 		var want fileFigures
 		want.add(t, files[0])

@@ -12,6 +12,7 @@ import (
 	"statnet/ecg"
 	"statnet/roles/node/health"
 	"statnet/roles/node/numbered"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -158,7 +159,7 @@ func TestPatchesChangeHandsInOnePolicy(t *testing.T) {
 
 func TestADoubtfulLoanRecordsNobody(t *testing.T) {
 	file := config.Patch{ID: "file", Patient: "strap-9", Source: config.Source{Kind: config.SourceRR, File: "beats.csv"}}
-	for name, c := range map[string]struct {
+	for name, c := range level.Cases(t, map[string]struct {
 		loans map[numbered.Patch][]string
 		cause string
 	}{
@@ -167,7 +168,7 @@ func TestADoubtfulLoanRecordsNobody(t *testing.T) {
 		"another gateway's patch":  {map[numbered.Patch][]string{5: {anna}}, "strap-5 is not in this gateway's stock"},
 		"a file":                   {map[numbered.Patch][]string{9: {anna}}, "strap-9 is a file, which is never lent"},
 		"a synthetic after a real": {map[numbered.Patch][]string{10: {anna}}, "strap-10 is synthetic, and would delete this patient's real recordings"},
-	} {
+	}, "two wearers") {
 		t.Run(name, func(t *testing.T) {
 			onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 				g.reload(append(g.entries, file, syntheticEntry("strap-10", 1))...)
@@ -224,6 +225,7 @@ func TestAPatientWhoseNameIsALabelStaysAPatient(t *testing.T) {
 // TestSyntheticPatchesBringNoPast lends a synthetic patch with a history to a patient whose synthetic past has ended an hour ago,
 // and then swaps it.
 func TestSyntheticPatchesBringNoPast(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		past := syntheticEntry(berta, 3)
 		past.Source.Live, past.Source.History, past.Source.Start = false, config.Duration(time.Minute), w.now().Add(-time.Hour)
@@ -260,6 +262,7 @@ func TestSyntheticPatchesBringNoPast(t *testing.T) {
 
 // TestAPatchThatCannotStartAffectsNoOther deletes a file of profiles after the gateway has accepted its entries.
 func TestAPatchThatCannotStartAffectsNoOther(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		g.shutDown()
 		g.profiles = []string{filepath.Join(t.TempDir(), "profiles.yaml")}
@@ -275,6 +278,7 @@ func TestAPatchThatCannotStartAffectsNoOther(t *testing.T) {
 }
 
 func TestAPatchOfAnOutdatedListIsNotLent(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		newer := slices.Clone(g.entries)
 		newer[0].Address = stockEntry(20).Address
@@ -310,12 +314,12 @@ func (w *patchWard) handOn(g *patchGateway) (old oldCard) {
 const replaying = 80 * time.Second
 
 func TestNoPatchIsLentByAnOldPolicy(t *testing.T) {
-	for name, accident := range map[string]func(*patchGateway, oldCard){
+	for name, accident := range level.Cases(t, map[string]func(*patchGateway, oldCard){
 		"a deleted ledger":           func(g *patchGateway, _ oldCard) { g.loseLedger() },
 		"an old ledger":              func(g *patchGateway, old oldCard) { g.rewindLedger(old.leaves) },
 		"a ledger that lost its end": func(g *patchGateway, _ oldCard) { g.rewindLedger(g.copy.size() - 6) },
 		"a restored card":            func(g *patchGateway, _ oldCard) { g.restoreCard() },
-	} {
+	}, "an old ledger") {
 		t.Run(name, func(t *testing.T) {
 			onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 				old := w.handOn(g)
@@ -341,6 +345,7 @@ func TestNoPatchIsLentByAnOldPolicy(t *testing.T) {
 
 // TestAReplacedCopyRecordsNoDischargedPatient leaves Anna's own patch in node.yaml, and puts it on Berta.
 func TestAReplacedCopyRecordsNoDischargedPatient(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		for n, id := range map[numbered.Patch]string{20: anna, 21: clara} {
 			own := stockEntry(n)
@@ -396,6 +401,7 @@ func TestAnOldImageOfTheCardWaitsForTheVerifiers(t *testing.T) {
 
 // TestAStaleCopySkipsTheLoansThatItMissed hands a patch on twice while its gateway is offline.
 func TestAStaleCopySkipsTheLoansThatItMissed(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		w.fit(anna, clara)
 		g.isOffline.Store(true)

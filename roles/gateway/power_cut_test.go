@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"statnet/roles/node/clock"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -12,7 +13,7 @@ import (
 // has none, and resumes at the time that it last saved. The verifiers hold, so the ledger stands at the time of the cut.
 func TestAGatewayWithoutABatteryClockAfterAPowerCut(t *testing.T) {
 	const outage = 3 * time.Hour
-	for name, lastSaved := range map[string]time.Duration{"saved at the cut": 0, "saved half an hour before": 30 * time.Minute} {
+	for name, lastSaved := range level.Cases(t, map[string]time.Duration{"saved at the cut": 0, "saved half an hour before": 30 * time.Minute}, "saved half an hour before") {
 		t.Run(name, func(t *testing.T) {
 			onCardWard(t, func(w *cardWard, g *simGateway) {
 				w.passUntil(w.epoch()+3*epochsPerHour, 2*time.Minute)

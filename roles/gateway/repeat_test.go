@@ -12,6 +12,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -61,7 +62,7 @@ func TestARepeatAfterAReplacedRecordingShowsNoPatient(t *testing.T) {
 			})
 		},
 	}
-	for name, replace := range replacements {
+	for name, replace := range level.Cases(t, replacements, "another source") {
 		for reason, isReleased := range map[string]bool{"has been replaced or lost": true, "is still open": false} {
 			t.Run(fmt.Sprintf("%s, released %t", name, isReleased), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
@@ -81,6 +82,7 @@ func TestARepeatAfterAReplacedRecordingShowsNoPatient(t *testing.T) {
 }
 
 func TestARepeatOfPatientsIsAnsweredAfterThinningAndARestore(t *testing.T) {
+	level.SkipIfQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := studyOf(t, studyMode{}, fsm.Version, 10, tenRecordings(sinus))
 		must.OK(t, s.Store.Forget(patient)) // a replacement before the first result does no harm

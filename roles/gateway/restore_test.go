@@ -21,6 +21,7 @@ import (
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/operator/provision"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
@@ -58,6 +59,7 @@ func TestAStoreThatHasNeverHeldAnythingCountsAsAbsent(t *testing.T) {
 }
 
 func TestOnlyAnotherKeyIsCalledSo(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		t, ctx, other := w.t, w.t.Context(), w.gateways[1].folder
 		must.OK(t, CheckDepositKey(ctx, g.folder, &g.folder.key))
@@ -76,6 +78,7 @@ func TestOnlyAnotherKeyIsCalledSo(t *testing.T) {
 }
 
 func TestARestoreNamesThePatientsWhoseErasureItMayUndo(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		patient := g.assignedIDs()[0]
 		w.discharge(patient)
@@ -118,6 +121,7 @@ func (l heldLedger) Until(ctx context.Context, _ func(*fsm.State) bool) error {
 }
 
 func TestTheLostTimeEndsWhenTheVerifiersAgreeWithTheClock(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, doAgree := range map[string]bool{"a day has passed": true, "the clock is a day ahead": false} {
 		t.Run(name, func(t *testing.T) {
 			onCardWard(t, func(w *cardWard, g *simGateway) {
@@ -175,7 +179,7 @@ func besideDeposit(t *testing.T, deposited func() *Assignments) (*node.Node, *no
 }
 
 func TestAGatewayDoesNotStartWithTheListOfAnUnfinishedRestore(t *testing.T) {
-	for name, c := range map[string]struct {
+	for name, c := range level.Cases(t, map[string]struct {
 		deposited *Assignments
 		mayStart  bool
 	}{
@@ -184,7 +188,7 @@ func TestAGatewayDoesNotStartWithTheListOfAnUnfinishedRestore(t *testing.T) {
 		"the deposit's is the same":  {&Assignments{Patches: beforeSwap, Revision: 7}, true},
 		"the deposit's is older":     {&Assignments{Patches: afterSwap, Revision: 4}, true},
 		"the deposit is of d9791532": {nil, true},
-	} {
+	}, "the deposit's is newer") {
 		t.Run(name, func(t *testing.T) {
 			n, setup := besideDeposit(t, func() *Assignments { return c.deposited })
 			must.OK(t, BeginAssignments(n.Config.DataDir, Assignments{Patches: beforeSwap, Revision: 5}))
@@ -204,6 +208,7 @@ func TestAGatewayDoesNotStartWithTheListOfAnUnfinishedRestore(t *testing.T) {
 }
 
 func TestARestoredStudyStartsWithTheLateFilesOfItsDeposits(t *testing.T) {
+	level.SkipIfQuick(t)
 	late := []config.Patch{{ID: "late", Patient: "p-0001", Source: config.Source{Kind: config.SourceRR, File: "/recordings/p1.txt"}}}
 	n, setup := besideDeposit(t, func() *Assignments { return &Assignments{Patches: late, Revision: 6} })
 	testkit.Write(t, filepath.Join(n.Config.Dir, "..", nodeconfig.ResearchMark), "")
@@ -217,6 +222,7 @@ func TestARestoredStudyStartsWithTheLateFilesOfItsDeposits(t *testing.T) {
 }
 
 func TestAStartStoresNewerAssignmentsBeforeItFetchesTheStore(t *testing.T) {
+	level.SkipIfQuick(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var fetches atomic.Int32
@@ -233,6 +239,7 @@ func TestAStartStoresNewerAssignmentsBeforeItFetchesTheStore(t *testing.T) {
 }
 
 func TestAGatewayThatUpRunsTakesTheNewerFilesOfItsDeposits(t *testing.T) {
+	level.SkipIfQuick(t)
 	files := []config.Patch{{ID: "later", Patient: "p-0001", Source: config.Source{Kind: config.SourceRR, File: "/recordings/p1.txt"}}}
 	deposited := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	for name, c := range map[string]struct {

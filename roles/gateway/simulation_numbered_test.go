@@ -25,6 +25,7 @@ import (
 // No gateway may ever have a beat under another name. Each patient must also be recorded in every quiet spell in which she
 // wears a patch, and is discharged only after one.
 func TestNoBeatIsStoredForAnotherPatient(t *testing.T) {
+	level.SkipIfQuick(t)
 	seeds, rounds := uint64(1), 3
 	if level.Long {
 		seeds, rounds = 16, 8

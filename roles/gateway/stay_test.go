@@ -13,6 +13,7 @@ import (
 	"statnet/ecg/strip"
 	"statnet/store"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -90,6 +91,7 @@ func TestTheBeatlessHourEndsWithTheStay(t *testing.T) {
 }
 
 func TestATrendCoversOnlyTheSegments(t *testing.T) {
+	level.SkipIfQuick(t)
 	onAWard(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.twoStays(t)
 		var key *trend.Key

@@ -7,6 +7,7 @@ import (
 
 	"statnet/config"
 	"statnet/roles/node/health"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -20,6 +21,7 @@ func (h *hospital) setStart(patient string, start time.Time) {
 }
 
 func TestACopyOfAnotherPatientsFileReplacesNothing(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, wasWard := range []bool{false, true} {
 		inHospital(t, false, func(h *hospital) {
 			h.write(second, beatsAt120)
@@ -39,6 +41,7 @@ func TestACopyOfAnotherPatientsFileReplacesNothing(t *testing.T) {
 }
 
 func TestSwappedFilesAreCorrected(t *testing.T) {
+	level.SkipIfQuick(t)
 	inEveryHospital(t, func(t *testing.T, h *hospital) {
 		h.write(second, beatsAt120)
 		h.up()
@@ -51,6 +54,7 @@ func TestSwappedFilesAreCorrected(t *testing.T) {
 }
 
 func TestAFileChangesItsPseudonymUntilAResultHasCountedIt(t *testing.T) {
+	level.SkipIfQuick(t)
 	inEveryHospital(t, func(t *testing.T, h *hospital) {
 		delete(h.sources, second)
 		h.up()
@@ -75,6 +79,7 @@ func TestAFileChangesItsPseudonymUntilAResultHasCountedIt(t *testing.T) {
 }
 
 func TestAPatientWithoutAPatchCountsOnlyIfSheIsInAResult(t *testing.T) {
+	level.SkipIfQuick(t)
 	inEveryHospital(t, func(t *testing.T, h *hospital) {
 		h.up()
 		delete(h.sources, second)
@@ -95,6 +100,7 @@ func TestAPatientWithoutAPatchCountsOnlyIfSheIsInAResult(t *testing.T) {
 }
 
 func TestAListKeepsItsOwnRecentDate(t *testing.T) {
+	level.SkipIfQuick(t)
 	inEveryHospital(t, func(t *testing.T, h *hospital) {
 		yesterday := h.now().Add(-24 * time.Hour).Truncate(time.Hour).UTC()
 		h.sources[patient] = config.Source{Kind: config.SourceRR, File: testkit.Write(t, filepath.Join(h.dir, "own.csv"), "time,RR (ms)\n"+rowsFrom(yesterday, 598))}
@@ -106,6 +112,7 @@ func TestAListKeepsItsOwnRecentDate(t *testing.T) {
 }
 
 func TestANewFileKeepsItsDateBesideKeptDates(t *testing.T) {
+	level.SkipIfQuick(t)
 	inHospital(t, false, func(h *hospital) {
 		h.isWard, h.created = true, h.now()
 		h.up()
@@ -119,6 +126,7 @@ func TestANewFileKeepsItsDateBesideKeptDates(t *testing.T) {
 }
 
 func TestALateFileEntersTheWindowOfAnEarlierResult(t *testing.T) {
+	level.SkipIfQuick(t)
 	inHospital(t, false, func(h *hospital) {
 		h.up()
 		h.expectResult()
@@ -132,6 +140,7 @@ func TestALateFileEntersTheWindowOfAnEarlierResult(t *testing.T) {
 }
 
 func TestARecordingThatEndsInTheFutureReplacesNothing(t *testing.T) {
+	level.SkipIfQuick(t)
 	inHospital(t, false, func(h *hospital) {
 		h.up()
 		for _, ahead := range []time.Duration{5 * 365 * 24 * time.Hour, -5 * time.Minute} {

@@ -20,6 +20,7 @@ import (
 	"statnet/roles/node/health"
 	"statnet/stat"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -37,7 +38,8 @@ type hospital struct {
 	stop    func() error
 }
 
-var trueStart = time.Date(2019, 3, 14, 9, 2, 13, 0, time.UTC)
+// trueStart lies in the year before the ledger's. An earlier one is slow, because the store thins out one day at a time.
+var trueStart = time.Date(2025, 12, 14, 9, 2, 13, 0, time.UTC)
 
 const (
 	beatsAt60  = 600
@@ -57,8 +59,8 @@ func inHospital(t *testing.T, proofs bool, test func(h *hospital)) {
 }
 
 func inEveryHospital(t *testing.T, test func(t *testing.T, h *hospital)) {
-	for _, proofs := range []bool{false, true} {
-		t.Run(fmt.Sprint("proofs ", proofs), func(t *testing.T) { inHospital(t, proofs, func(h *hospital) { test(h.t, h) }) })
+	for name, proofs := range level.Cases(t, map[string]bool{"proofs false": false, "proofs true": true}, "proofs true") {
+		t.Run(name, func(t *testing.T) { inHospital(t, proofs, func(h *hospital) { test(h.t, h) }) })
 	}
 }
 
@@ -190,7 +192,7 @@ func TestAStudyMovesAnOldFileOnceAndHidesItsDate(t *testing.T) {
 		must.Equal(t, h.state("p-0003").ImportFrom, recent)
 		report, err := json.Marshal(h.patchStates())
 		must.OK(t, err)
-		must.Equal(t, bytes.Contains(report, []byte("2019")), false)
+		must.Equal(t, bytes.Contains(report, []byte("2025")), false)
 
 		h.skip(48 * time.Hour)
 		h.up()
@@ -231,6 +233,7 @@ func TestAFileIsReplacedUntilAResultHasCountedIt(t *testing.T) {
 }
 
 func TestAReplacementWaitsForTheSamplesOfTheFormerFile(t *testing.T) {
+	level.SkipIfQuick(t)
 	inHospital(t, true, func(h *hospital) {
 		h.start()
 		must.Equal(h.t, len(h.ledger.pending()), 2)
@@ -244,6 +247,7 @@ func TestAReplacementWaitsForTheSamplesOfTheFormerFile(t *testing.T) {
 }
 
 func TestAWrongFileErasesNothingAndFailsOnlyItsPatch(t *testing.T) {
+	level.SkipIfQuick(t)
 	inEveryHospital(t, func(t *testing.T, h *hospital) {
 		h.up()
 		must.OK(t, os.Remove(h.sources[patient].File))
@@ -264,6 +268,7 @@ func TestAWrongFileErasesNothingAndFailsOnlyItsPatch(t *testing.T) {
 }
 
 func TestALateFileWaitsUntilItsTimeHasPassed(t *testing.T) {
+	level.SkipIfQuick(t)
 	inHospital(t, true, func(h *hospital) {
 		t, late := h.t, h.sources[patient]
 		delete(h.sources, patient)
@@ -287,6 +292,7 @@ func TestALateFileWaitsUntilItsTimeHasPassed(t *testing.T) {
 }
 
 func TestAnImportOfAnEarlierReleaseNeverMoves(t *testing.T) {
+	level.SkipIfQuick(t)
 	inHospital(t, false, func(h *hospital) {
 		h.isWard = true
 		h.up()
@@ -303,6 +309,7 @@ func TestAnImportOfAnEarlierReleaseNeverMoves(t *testing.T) {
 }
 
 func TestAFileWithoutAnAnalysableEpochIsReported(t *testing.T) {
+	level.SkipIfQuick(t)
 	inHospital(t, false, func(h *hospital) {
 		testkit.Write(h.t, h.sources[patient].File, "RR (ms)\n"+strings.Repeat("990\n1010\n", 60))
 		h.up()
@@ -313,6 +320,7 @@ func TestAFileWithoutAnAnalysableEpochIsReported(t *testing.T) {
 }
 
 func TestAGatewayThatIsRestoredFromBeforeALateAndAReplacedFileImportsThemAgain(t *testing.T) {
+	level.SkipIfQuick(t)
 	inEveryHospital(t, func(t *testing.T, h *hospital) {
 		delete(h.sources, "p-0002")
 		h.up()
@@ -331,6 +339,7 @@ func TestAGatewayThatIsRestoredFromBeforeALateAndAReplacedFileImportsThemAgain(t
 }
 
 func TestARestoredGatewayImportsAgainWhatTheLedgerHasReplaced(t *testing.T) {
+	level.SkipIfQuick(t)
 	inHospital(t, true, func(h *hospital) {
 		h.up()
 		restore := h.backUp()
@@ -346,6 +355,7 @@ func TestARestoredGatewayImportsAgainWhatTheLedgerHasReplaced(t *testing.T) {
 }
 
 func TestARestoredGatewayContradictsNoResult(t *testing.T) {
+	level.SkipIfQuick(t)
 	inEveryHospital(t, func(t *testing.T, h *hospital) {
 		delete(h.sources, "p-0002")
 		h.up()
@@ -383,6 +393,7 @@ func (h *hospital) expectNoEpochSignedTwice() {
 }
 
 func TestAStudyImportsAgainWhatHasExpiredUnproven(t *testing.T) {
+	level.SkipIfQuick(t)
 	inHospital(t, true, func(h *hospital) {
 		h.rec.onEpoch = func(zk.EpochStatement) error { return errDown }
 		h.up()

@@ -15,6 +15,7 @@ import (
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -25,7 +26,11 @@ type studyMode struct{ proofs, individual bool }
 
 // inEveryMode runs a test with and without proofs, for an audited and for an individual-level query.
 func inEveryMode(t *testing.T, test func(*testing.T, studyMode)) {
-	for _, mode := range []studyMode{{false, false}, {false, true}, {true, false}, {true, true}} {
+	modes := []studyMode{{false, false}, {false, true}, {true, false}, {true, true}}
+	if level.Quick() {
+		modes = modes[1:3] // each setting has both its values
+	}
+	for _, mode := range modes {
 		t.Run(fmt.Sprintf("%+v", mode), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { test(t, mode) }) })
 	}
 }
@@ -221,6 +226,7 @@ func TestPatientsCoversCommitmentsOfTheSecondSystem(t *testing.T) {
 }
 
 func TestSeventeenPatientsCountOnceInTwoParts(t *testing.T) {
+	level.SkipIfQuick(t)
 	inEveryMode(t, func(t *testing.T, mode studyMode) {
 		recordings := store.Batch{}
 		for i := range 17 {
@@ -238,6 +244,7 @@ func TestSeventeenPatientsCountOnceInTwoParts(t *testing.T) {
 // TestALaggingGatewayStatesUncommittedTimeUntilItHasCaughtUp relies on [fsm.Query.Incomplete], which
 // allows no TALLY with such an omission.
 func TestALaggingGatewayStatesUncommittedTimeUntilItHasCaughtUp(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, lag := range map[string]func(*testing.T, study) (end func()){
 		"an epoch is not proven": func(t *testing.T, s study) func() {
 			s.accept(t, 1)
@@ -301,6 +308,7 @@ func interrupted() store.PatientBatch {
 }
 
 func TestAFailedImportBlocksPatientsUntilItIsRepeated(t *testing.T) {
+	level.SkipIfQuick(t)
 	inEveryMode(t, func(t *testing.T, mode studyMode) {
 		s := studyOf(t, mode, fsm.Version, 4, store.Batch{patient: interrupted()})
 		s.commitAll(t)

@@ -13,6 +13,7 @@ import (
 	"statnet/crypto/zk"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -158,6 +159,7 @@ func profileOf(q *record.Query) {
 // TestManyPatientsTakeSeveralParts checks that each patient is in one part, and that only the first
 // part counts the gateway.
 func TestManyPatientsTakeSeveralParts(t *testing.T) {
+	level.SkipIfQuick(t)
 	eachWay(t, 18, func(t *testing.T, w *gatewayUnderTest) {
 		w.ask(firstEpoch)
 		a := w.answered(t)

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/record"
 	"statnet/chain/trend"
 	"statnet/crypto/zk"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -57,6 +58,7 @@ func (w *gatewayUnderTest) expectTrend(t *testing.T, from int64) trend.Trend {
 // When the keys change, the first epoch is accepted, the second waits for a BATCH, and the third is
 // proven but not signed.
 func TestNoEpochIsLostWhenTheKeysChangeToTheThirdSystem(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, how := range []string{"it keeps running", "it is restarted", "it catches up while it seals"} {
 		t.Run(how, func(t *testing.T) {
 			restingUnder(t, 7, func(t *testing.T, w *gatewayUnderTest) {

@@ -11,6 +11,7 @@ import (
 	"statnet/roles/gateway/intake"
 	"statnet/stat"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -68,7 +69,7 @@ var pooledMean = stat.Spec{Statistic: stat.Mean, Signal: stat.RR}
 
 // A window that left out whole files would let the querier choose cells that no officer has signed.
 func TestAWindowChoosesNoFiles(t *testing.T) {
-	for name, tt := range map[string]struct {
+	for name, tt := range level.Cases(t, map[string]struct {
 		hers     store.PatientBatch
 		from, to int64
 		want     record.AnswerOutcome
@@ -81,7 +82,7 @@ func TestAWindowChoosesNoFiles(t *testing.T) {
 		"it lies before the window": {fileAt(firstHour+22, 2, imported), 2, 3, record.DeclinedWindow},
 		"no window has it yet":      {fileAt(firstHour+47, 2, imported), 0, 4, record.DeclinedImporting},
 		"a live patch is cut":       {fileAt(firstHour+22, 3, `{"kind":"ble"}`), 0, 2, record.Answered},
-	} {
+	}, "its end is cut") {
 		for _, spec := range []stat.Spec{perPatient, pooledMean} {
 			t.Run(name+"/"+string(spec.Statistic), func(t *testing.T) {
 				inEveryMode(t, func(t *testing.T, mode studyMode) {
@@ -142,6 +143,7 @@ func TestAFailedImportIsLeftOutOfResearch(t *testing.T) {
 }
 
 func TestAFileWithAnUnprovablePartIsLeftOutOfResearch(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, spec := range []stat.Spec{perPatient, pooledMean} {
 		synctest.Test(t, func(t *testing.T) {
 			recordings := tenRecordings(sinus)
@@ -231,6 +233,7 @@ func TestALateFileStopsNoRepeat(t *testing.T) {
 }
 
 func TestAReplacedFileLeavesAResultComplete(t *testing.T) {
+	level.SkipIfQuick(t)
 	inEveryMode(t, func(t *testing.T, mode studyMode) {
 		s := studyWith(t, mode, fileAt(firstEpoch, 2, imported))
 		must.OK(t, forgettingStore{s.Store, s.Gateway}.Forget(eleventh))

@@ -12,6 +12,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/wire"
 )
@@ -94,18 +95,17 @@ func TestAnswers(t *testing.T) {
 		}
 	}
 	whole, none, liar := func() *says { return &says{items: all} }, func() *says { return &says{} }, func() *says { return &says{items: altered} }
-	for _, tt := range []struct {
-		name    string
+	for name, tt := range level.Cases(t, map[string]struct {
 		doubles []*says
 		missing string
 	}{
-		{"all have all", []*says{whole(), whole(), whole(), whole()}, ""},
-		{"one has them", []*says{none(), none(), whole(), nil}, ""},
-		{"two have a half each", []*says{{items: odd}, none(), nil, {items: even}}, ""},
-		{"three give other blobs", []*says{liar(), liar(), liar(), whole()}, ""},
-		{"one item is nowhere", []*says{{items: all[1:]}, none(), {items: all[1:30]}, liar()}, "1 of 60 "},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
+		"all have all":           {[]*says{whole(), whole(), whole(), whole()}, ""},
+		"one has them":           {[]*says{none(), none(), whole(), nil}, ""},
+		"two have a half each":   {[]*says{{items: odd}, none(), nil, {items: even}}, ""},
+		"three give other blobs": {[]*says{liar(), liar(), liar(), whole()}, ""},
+		"one item is nowhere":    {[]*says{{items: all[1:]}, none(), {items: all[1:30]}, liar()}, "1 of 60 "},
+	}, "three give other blobs") {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			v := four(t, "s1", tt.doubles...)
 			got := map[string]int{} // the race detector sees two calls at once
@@ -157,6 +157,7 @@ func TestAnnounce(t *testing.T) {
 
 // TestSigned checks that a gateway learns from a quorum which answer it has already submitted.
 func TestSigned(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	own := itemsOf(t, 1)[1:2]
 	for _, tt := range []struct {

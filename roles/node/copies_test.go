@@ -17,6 +17,7 @@ import (
 	"statnet/internal/disk"
 	"statnet/roles/node"
 	"statnet/roles/operator/provision"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -82,6 +83,7 @@ func TestARestoreExtendsOnlyAGatewaysOwnCopy(t *testing.T) {
 }
 
 func TestACommandJoinsWithTheCopyThatItReads(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		id     string
@@ -107,6 +109,7 @@ func TestACommandJoinsWithTheCopyThatItReads(t *testing.T) {
 
 // TestAJoinDoesNotWaitForAnotherCommandWithoutLimit holds the lock of a command that is still checking the file.
 func TestAJoinDoesNotWaitForAnotherCommandWithoutLimit(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	for _, tt := range []struct {
 		id, held string
@@ -137,6 +140,7 @@ func TestAStoppedGatewayReadsItsOwnCopyOffline(t *testing.T) {
 }
 
 func TestATemporaryCopyLiesInTheDataDirectory(t *testing.T) {
+	level.SkipIfQuick(t)
 	n := open(t, write(t, provision.Spec{BasePort: 1}), "op-1")
 	must.OK(t, os.Mkdir(filepath.Join(n.Config.DataDir, "ledger.db.lock"), 0o700)) // so the stored copy cannot be used
 	t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "missing"))

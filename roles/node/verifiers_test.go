@@ -15,6 +15,7 @@ import (
 	"statnet/roles/node"
 	"statnet/roles/node/quorum"
 	"statnet/roles/operator/provision"
+	"statnet/test/level"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 	"statnet/wire"
@@ -87,6 +88,7 @@ var (
 // TestWritesOverTheNetwork checks that a refusal keeps its code, and that one missing verifier is
 // tolerated. The other quorum rules are implemented and tested in roles/node/quorum.
 func TestWritesOverTheNetwork(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	item, conflict := itemsOf(t, 1)[0], &fsm.Refusal{Code: fsm.Conflict, Text: "another answer is here"}
 	data := []byte("ciphertext")
@@ -141,6 +143,7 @@ func TestGetBlobGoesOnToTheNext(t *testing.T) {
 // TestTheNextBlobIsAskedOfWhoGaveTheLast checks that a verifier that has no blobs, or hangs, delays
 // only the first of many. TestFirstOf covers the length of the delay.
 func TestTheNextBlobIsAskedOfWhoGaveTheLast(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	data := []byte("ciphertext")
 	digest := sha256.Sum256(data)

@@ -11,6 +11,7 @@ import (
 	"statnet/config"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/operator/provision"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -42,7 +43,7 @@ func TestOnlyATrialHasAQuerierOfItsOwn(t *testing.T) {
 			testkit.Write(t, file, string(testkit.Read(t, file))+line+"\n")
 		}
 	}
-	for name, tt := range map[string]struct {
+	for name, tt := range level.Cases(t, map[string]struct {
 		host, patch, queriers string // by default those of a trial
 		later                 func(*testing.T, *config.Cluster)
 		runsAs                string
@@ -75,7 +76,7 @@ func TestOnlyATrialHasAQuerierOfItsOwn(t *testing.T) {
 		"the querier has enrolled": {remedies: []string{"run it on dr-a's computer"}, later: func(_ *testing.T, c *config.Cluster) { c.Queriers[0].RecordKey = otherKey }},
 		"the querier was removed": {remedies: []string{"the ward has no querier; add one with statnet token create --role querier --id dr-a"},
 			later: func(_ *testing.T, c *config.Cluster) { c.Queriers[0].Removed = true }},
-	} {
+	}, "a trial", "a real patch added later") {
 		t.Run(name, func(t *testing.T) {
 			w := writeWard(t, cmp.Or(tt.host, "127.0.0.1"), cmp.Or(tt.patch, syntheticPatch), cmp.Or(tt.queriers, "{id: dr-a}"))
 			if tt.later != nil {

@@ -13,6 +13,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
@@ -77,6 +78,7 @@ func decodedSums(t *testing.T, spec stat.Spec, patients ...stat.Totals) stat.Sum
 }
 
 func TestPureBigeminyBesideOtherPatients(t *testing.T) {
+	level.SkipIfQuick(t)
 	_, q := mixedWard(t, false)
 	ask := lastHour(q)
 	ask.Spec.Statistic = stat.StdDev
@@ -97,6 +99,7 @@ func TestPureBigeminyBesideOtherPatients(t *testing.T) {
 }
 
 func TestAnAuditorCountsThePatientsInPureBigeminy(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, q := mixedWard(t, true)
 	honest := receiptOfVariance(t, w, q, true)
 	lines, err := signAndAudit(t, q, honest)
@@ -130,6 +133,7 @@ func TestSegmentsBoundThePatientsWithoutAcceptedIntervals(t *testing.T) {
 }
 
 func TestAnAuditedResultSaysThatItOmitsPureBigeminy(t *testing.T) {
+	level.SkipIfQuick(t)
 	_, _, q := playedCluster(t, fsmtest.Options{Statistics: "variance, rmssd"})
 	a, err := q.Run(t.Context(), varianceOfLastHour(q))
 	must.OK(t, err)

@@ -13,6 +13,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -28,6 +29,7 @@ func fetchAgain(t *testing.T, w *fakeCluster, q *Querier, id record.Hash) (*Resu
 }
 
 func TestAllIntervalsAddOneMemberToTheJSON(t *testing.T) {
+	level.SkipIfQuick(t)
 	membersOf := func(o fsmtest.Options) (members map[string]json.RawMessage) {
 		w, _, q := playedCluster(t, o)
 		first, err := q.Run(t.Context(), varianceOfLastHour(q))
@@ -67,6 +69,7 @@ func TestEachPlanDecidesOnAllIntervalsAgain(t *testing.T) {
 }
 
 func TestAGatewayWithoutTheNewSumsCostsNoTime(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, world, q := playedCluster(t, grantsRMSSD)
 	var first record.Hash
 	w.OnQuery = func(id record.Hash) {
@@ -101,6 +104,7 @@ func TestAGatewayWithoutTheNewSumsCostsNoTime(t *testing.T) {
 }
 
 func TestAnAuditorCatchesFalseFiguresOfAllIntervals(t *testing.T) {
+	level.SkipIfQuick(t)
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true, Statistics: grantsRMSSD.Statistics})
 	w := &provenCluster{world: fsmtest.NewReal(l)}
 	w.commit(l.LastEpoch() - 5)
@@ -127,6 +131,7 @@ func TestAnAuditorCatchesFalseFiguresOfAllIntervals(t *testing.T) {
 }
 
 func TestTheReasonDoesNotDisturbTheAudit(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, q := newProvenCluster(t)
 	honest := receiptOfVariance(t, w, q, true)
 	must.Contains(t, string(honest.Result), "no figures of all intervals: ")

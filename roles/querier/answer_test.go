@@ -14,6 +14,7 @@ import (
 	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 	"statnet/test/testkit"
@@ -21,19 +22,18 @@ import (
 
 // TestAnswer checks that the querier and an auditor derive the same result from a query's records.
 func TestAnswer(t *testing.T) {
-	for _, tt := range []struct {
-		name            string
+	for name, tt := range level.Cases(t, map[string]struct {
 		proofs          bool
 		again           Request
 		checked, blobs  int // proofs, and blobs in the receipt
 		status, notSaid string
 	}{
-		{"", false, Request{}, 0, 1, "checked", "added again"},
-		{"with proofs", true, Request{}, 0, 1, "verified", "added again"},
-		{"with proofs, checked here, too", true, Request{Reverify: true}, 3 + 2 + 2, 1, "verified", "none was checked"},
-		{"and with blobs", true, Request{Reverify: true, WithBlobs: true}, 3 + 2 + 2, 1 + 2*(3+2+2) + 1 + 1, "verified", "none was checked"},
-	} {
-		runInVirtualTime(t, tt.name, func(t *testing.T) { // the verifiers lack the lists of commitments, for which an audit waits
+		"":                               {false, Request{}, 0, 1, "checked", "added again"},
+		"with proofs":                    {true, Request{}, 0, 1, "verified", "added again"},
+		"with proofs, checked here, too": {true, Request{Reverify: true}, 3 + 2 + 2, 1, "verified", "none was checked"},
+		"and with blobs":                 {true, Request{Reverify: true, WithBlobs: true}, 3 + 2 + 2, 1 + 2*(3+2+2) + 1 + 1, "verified", "none was checked"},
+	}, "with proofs, checked here, too") {
+		runInVirtualTime(t, name, func(t *testing.T) { // the verifiers lack the lists of commitments, for which an audit waits
 			l := fsmtest.New(t, fsmtest.Options{Proofs: tt.proofs})
 			world := fsmtest.NewReal(l)
 			if tt.proofs {

@@ -12,6 +12,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
@@ -103,18 +104,17 @@ func TestWhatAPlanMayChange(t *testing.T) {
 // TestFalsePlansBlockNoQuery covers a first verifier whose plans are well-formed but wrong. The
 // query is answered in full with another verifier's plan.
 func TestFalsePlansBlockNoQuery(t *testing.T) {
-	for _, tt := range []struct {
-		name    string
+	for name, tt := range level.Cases(t, map[string]struct {
 		stale   bool
 		outcome record.Outcome // of a query with a false gap
 		sent    int
 	}{
-		{"verifiers reject it", false, record.OutcomeTooClose, 3},
-		{"it leaves too few patients with data", false, record.OutcomeCohortTooSmall, 2},
-		{"it leaves no data", false, record.OutcomeNoAnswers, 2},
-		{"it names another TALLY", true, 0, 1},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
+		"verifiers reject it":                  {false, record.OutcomeTooClose, 3},
+		"it leaves too few patients with data": {false, record.OutcomeCohortTooSmall, 2},
+		"it leaves no data":                    {false, record.OutcomeNoAnswers, 2},
+		"it names another TALLY":               {true, 0, 1},
+	}, "verifiers reject it") {
+		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l := fsmtest.New(t, fsmtest.Options{})
 				world := fsmtest.NewReal(l)
@@ -169,6 +169,7 @@ func TestConfirmedPlanIsNotSentAgain(t *testing.T) {
 
 // TestFirstAttemptLeadsToItsRetry in the list of queries and in statnet report.
 func TestFirstAttemptLeadsToItsRetry(t *testing.T) {
+	level.SkipIfQuick(t)
 	l := fsmtest.New(t, fsmtest.Options{})
 	world := fsmtest.NewReal(l)
 	w, q := fakeClusterOf(t, l)

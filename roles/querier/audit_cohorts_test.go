@@ -6,11 +6,13 @@ import (
 
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
 
 func TestTheAuditOfAnHonestTrendAfterItsCohortsChanged(t *testing.T) {
+	level.SkipIfQuick(t)
 	first := []config.Cohort{{ID: "treated", Patients: []string{"p-0001"}}}
 	moved := []config.Cohort{{ID: "treated", Patients: []string{"p-0003"}}}
 	grown := append([]config.Cohort{{ID: "later", Patients: []string{"p-0001", "p-0003"}}}, moved...)

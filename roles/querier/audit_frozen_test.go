@@ -59,7 +59,7 @@ func verdictOf(checked *receipt.Report) string {
 // TestFrozenReceiptsAreConfirmed fails if a formula changes, because auditors would then accuse honest queriers.
 func TestFrozenReceiptsAreConfirmed(t *testing.T) {
 	frozen := readFrozen(t)
-	for name := range frozen.Receipts {
+	for name := range level.Cases(t, frozen.Receipts, "mean", "stddev, all intervals", "median", "patients", "course", "partial") {
 		t.Run(name, func(t *testing.T) {
 			r := thaw(t, frozen, name)
 			must.OK(t, AuditResult(&r.Receipt, r.checked))
@@ -148,6 +148,7 @@ func TestNoFigureOfAFrozenReceiptCanBeChanged(t *testing.T) {
 }
 
 func TestOnlyATrendMayLackItsSubject(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, mayLack := range map[string]bool{"course": true, "variance": false} {
 		r := thaw(t, readFrozen(t), name)
 		_, err := r.auditWith(regexp.MustCompile(`,\s*"(cohort|eligible_patients|rr_mean)": [^,\n]+`).ReplaceAll(r.Result, nil))

@@ -11,6 +11,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -60,21 +61,21 @@ func TestAnAuditorCatchesAFalseVariance(t *testing.T) {
 	if err != nil || !strings.Contains(lines, "result: variance of rr is ") {
 		t.Fatalf("the honest receipt: %v\n%s", err, lines)
 	}
-	for _, tt := range []struct{ name, pattern, forged, item string }{
-		{"the variance", `"value": [0-9.]+`, `"value": 1234.5`, "value"},
-		{"no variance", `"value": [0-9.]+,`, ``, "value"},
-		{"a sum", `"sum_squares": `, `"sum_squares": 1`, "sums"},
-		{"a part", `"within": [0-9.]+`, `"within": 7`, "parts"},
-		{"the patients", `\n  "patients": 4`, "\n  \"patients\": 40", "patients"},
-		{"the window", `"from": "2`, `"from": "1`, "window/from"},
-		{"the cohort", `"cohort": "ward-a"`, `"cohort": "ward-b"`, "cohort"},
-		{"a named patient", `"cohort": `, `"named_patients": ["p-0001"], "cohort": `, "named_patients"},
-		{"the statistic", `"stat": "variance"`, `"stat": "stddev"`, "stat"},
-		{"a second variance", `"stat": `, `"value": 1234.5, "stat": `, "result.json"},
-		{"one in capitals", `"beats": `, `"VALUE": 1234.5, "beats": `, "result.json"},
-		{"a second result", `\n}\n$`, "\n}\n{\"value\": 1234.5}", "result.json"},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
+	for name, tt := range level.Cases(t, map[string]struct{ pattern, forged, item string }{
+		"the variance":      {`"value": [0-9.]+`, `"value": 1234.5`, "value"},
+		"no variance":       {`"value": [0-9.]+,`, ``, "value"},
+		"a sum":             {`"sum_squares": `, `"sum_squares": 1`, "sums"},
+		"a part":            {`"within": [0-9.]+`, `"within": 7`, "parts"},
+		"the patients":      {`\n  "patients": 4`, "\n  \"patients\": 40", "patients"},
+		"the window":        {`"from": "2`, `"from": "1`, "window/from"},
+		"the cohort":        {`"cohort": "ward-a"`, `"cohort": "ward-b"`, "cohort"},
+		"a named patient":   {`"cohort": `, `"named_patients": ["p-0001"], "cohort": `, "named_patients"},
+		"the statistic":     {`"stat": "variance"`, `"stat": "stddev"`, "stat"},
+		"a second variance": {`"stat": `, `"value": 1234.5, "stat": `, "result.json"},
+		"one in capitals":   {`"beats": `, `"VALUE": 1234.5, "beats": `, "result.json"},
+		"a second result":   {`\n}\n$`, "\n}\n{\"value\": 1234.5}", "result.json"},
+	}, "the variance") {
+		t.Run(name, func(t *testing.T) {
 			forged := *honest
 			forged.Result = regexp.MustCompile(tt.pattern).ReplaceAll(honest.Result, []byte(tt.forged))
 			_, err := signAndAudit(t, q, &forged)
@@ -124,14 +125,14 @@ func TestAResultThatHidesACountKeepsItsKey(t *testing.T) {
 			}
 		}
 	}
-	for name, tt := range map[string]struct {
+	for name, tt := range level.Cases(t, map[string]struct {
 		study
 		hasKey bool
 	}{
 		"a bin below the minimum": {study{spec: median, amend: rareBeats(2)}, false},
 		"a bin at the minimum":    {study{spec: median, amend: rareBeats(3)}, true},
 		"merged bins":             {study{spec: stat.Spec{Statistic: stat.Histogram, Signal: stat.RR, Bins: 8}}, false},
-	} {
+	}, "a bin below the minimum") {
 		t.Run(name, func(t *testing.T) {
 			a := tt.run(t)
 			must.Equal(t, a.ReceiptWithKey != nil, tt.hasKey)

@@ -12,6 +12,7 @@ import (
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -77,6 +78,7 @@ func loseProofs(w *provenCluster, q *Querier, a *Result) (restore func()) {
 }
 
 func TestAResultOutlastsItsProofs(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, q := newProvenCluster(t)
 	first, k, report := askedVariance(t, w, q, false)
 	restore := loseProofs(w, q, first)
@@ -95,6 +97,7 @@ func TestAResultOutlastsItsProofs(t *testing.T) {
 }
 
 func TestAStoredReceiptNeverLosesItsProofs(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, q := newProvenCluster(t)
 	first, _, report := askedVariance(t, w, q, true)
 	report(Request{})

@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
@@ -36,6 +37,7 @@ func behindBy(t *testing.T, step time.Duration) (*fakeCluster, *Querier) {
 }
 
 func TestAQueryOnAnOldCopyKeepsItsTimeout(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, step := range map[string]time.Duration{"a month old": 24 * time.Hour, "a minute old": 2 * time.Second} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

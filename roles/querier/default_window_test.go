@@ -11,6 +11,7 @@ import (
 	"statnet/roles/querier/explain"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/wire"
 )
@@ -50,6 +51,7 @@ func (r *research) pass(d time.Duration) {
 }
 
 func TestAStudyNeedsNoWindowAndRepeatsItsFirst(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, s := range []stat.Statistic{stat.Patients, stat.Mean} {
 		withAndWithoutProofs(t, func(t *testing.T, r *research) {
 			want := studyWindow(r.q.Created, r.Now(), 0, config.DefaultResearchGrain)
@@ -64,6 +66,7 @@ func TestAStudyNeedsNoWindowAndRepeatsItsFirst(t *testing.T) {
 }
 
 func TestALargerCohortTakesAnEarlierWindowOnlyIfItMust(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		statistic               stat.Statistic
 		proofs, isOld, isReused bool
@@ -121,6 +124,7 @@ func TestOnlyAGatewayOfFilesRulesOutHoursForResearch(t *testing.T) {
 
 // TestAResearcherIsToldWhatTheGatewayDidAndWhatElseToQuery also checks that no advice is the refused query.
 func TestAResearcherIsToldWhatTheGatewayDidAndWhatElseToQuery(t *testing.T) {
+	level.SkipIfQuick(t)
 	const cuts, awaits = "gw-1 has a recording that the window cuts", "gw-1 is still importing, proving or awaiting a recording"
 	for _, tt := range []struct {
 		outcome         record.AnswerOutcome
@@ -154,6 +158,7 @@ func TestAResearcherIsToldWhatTheGatewayDidAndWhatElseToQuery(t *testing.T) {
 }
 
 func TestLivePatientsNeedAWindow(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := newResearch(t, fsmtest.Options{}, researchRule)
 	r.q.ServerDetail = func(context.Context, string) (map[string]string, error) {
 		return map[string]string{wire.LivePrefix + "gw-2": "true", wire.LivePrefix + "gw-of-others": "true"}, nil

@@ -10,6 +10,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/operator/provision"
 	"statnet/roles/querier/explain"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/wardtest"
 	"statnet/wire"
@@ -79,6 +80,7 @@ func TestAllowedQuery(t *testing.T) {
 
 // TestRemovedQuerier checks the error of a querier whom a reachable verifier no longer admits.
 func TestRemovedQuerier(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := wardtest.Small(t, provision.Spec{})
 	v1 := wardtest.Open(t, w.Written, "v1")
 	server := wire.NewServer(v1.Credentials, v1.Log, func(string) bool { return false })

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -18,6 +19,7 @@ var errBusy = errors.New("no verifier has it")
 // TestPaidAnswerIsFetchedAgain checks that a failed fetch is retried for a minute, and that the
 // error then says how to get the result later.
 func TestPaidAnswerIsFetchedAgain(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name string
 		from int // first call that succeeds

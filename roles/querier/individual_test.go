@@ -5,6 +5,7 @@ import (
 
 	"statnet/internal/cli"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
@@ -12,6 +13,7 @@ import (
 // TestHistoryMarksIndividualLevelQueries checks that the mark is stored with the query, since the
 // list is shown without the network.
 func TestHistoryMarksIndividualLevelQueries(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, individual := range []bool{false, true} {
 		w, q := newFakeCluster(t)
 		if individual {

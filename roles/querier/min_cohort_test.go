@@ -11,12 +11,14 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/querier/explain"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
 
 // TestARefusalNamesTheQuerysOwnMinimum has a policy that requires 3 of 6 patients.
 func TestARefusalNamesTheQuerysOwnMinimum(t *testing.T) {
+	level.SkipIfQuick(t)
 	const smaller = "gives a result without them"
 	for name, tt := range map[string]struct {
 		minimum   uint64
@@ -53,6 +55,7 @@ func TestARefusalNamesTheQuerysOwnMinimum(t *testing.T) {
 }
 
 func TestARefusalAdvisesWaitingOnlyIfThatCanHelp(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		cause    record.Cause
 		gateways []string

@@ -18,6 +18,7 @@ import (
 	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
@@ -85,6 +86,7 @@ func TestAResultNamesASpentBudget(t *testing.T) {
 
 // TestAResultSaysWhatItLacks lets gw-1 omit a part of p-0001 from the two hours up to 11:10.
 func TestAResultSaysWhatItLacks(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name     string
 		cause    record.Cause

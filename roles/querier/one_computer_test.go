@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"statnet/internal/cli"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestAResultOfOneComputerIsNotCalledSafe(t *testing.T) {
+	level.SkipIfQuick(t)
 	const apart = "a b c d"
 	for name, tt := range map[string]struct {
 		servers, verifiers string // their hosts

@@ -10,10 +10,12 @@ import (
 	"statnet/roles/node"
 	"statnet/roles/querier/explain"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestMissingAnswersAreExplainedByAnOutage(t *testing.T) {
+	level.SkipIfQuick(t)
 	full := []node.VerifierHealth{{ID: "v1", Health: chain.QuotaUsedUp}, {ID: "v2", Health: chain.QuotaUsedUp}}
 	for name, tt := range map[string]struct {
 		down                 []string

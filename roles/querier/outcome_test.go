@@ -12,12 +12,14 @@ import (
 	"statnet/roles/querier/explain"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/queriertest"
 )
 
 // TestEveryEndIsExplained checks that each outcome without a result names the nodes at fault, says
 // that nothing was decrypted, and gives advice.
 func TestEveryEndIsExplained(t *testing.T) {
+	level.SkipIfQuick(t)
 	all := []string{"gateway/gw-1", "gateway/gw-2", "gateway/gw-3"}
 	nothing := func(*fsmtest.Ledger, record.Hash) []byte { return nil }
 	summed := func(l *fsmtest.Ledger, id record.Hash) []byte {
@@ -178,6 +180,7 @@ func TestTooCloseToAnEarlierQuery(t *testing.T) {
 // TestProfileComesAgainWithoutSmallCells covers a cluster without proofs, where only the answers to
 // the first attempt show which hours have too few patients.
 func TestProfileComesAgainWithoutSmallCells(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, q := fakeClusterOf(t, fsmtest.New(t, fsmtest.Options{Statistics: "mean, series"}))
 	w.L.Keygen()
 	w.OnQuery = func(id record.Hash) {

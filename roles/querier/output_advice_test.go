@@ -10,11 +10,13 @@ import (
 	"statnet/config"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
 
 func TestTrendsAreAdvisedOnlyIfTheyAreGranted(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		querier, statistic, patient string
 		want                        bool
@@ -35,6 +37,7 @@ func TestTrendsAreAdvisedOnlyIfTheyAreGranted(t *testing.T) {
 }
 
 func TestARejectedAnswerIsNotCalledDeclined(t *testing.T) {
+	level.SkipIfQuick(t)
 	for code, want := range map[record.Code]string{
 		record.CodeInvalid:                "because gw-3 answered with an invalid proof.",
 		record.CodeMalformed:              "because the verifiers rejected the answer of gw-3.",
@@ -53,6 +56,7 @@ func TestARejectedAnswerIsNotCalledDeclined(t *testing.T) {
 }
 
 func TestAPooledResultNamesTheQueryOfItsTrends(t *testing.T) {
+	level.SkipIfQuick(t)
 	const pooled = "{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [most], min_cohort: 10, purpose: research}"
 	trends := func(patients string) string {
 		return "{querier: dr-a, statistics: [course], signals: [rr], patients: [" + patients + "], min_cohort: 1, purpose: clinical}"
@@ -84,6 +88,7 @@ func TestAPooledResultNamesTheQueryOfItsTrends(t *testing.T) {
 }
 
 func TestOnlyAWindowOfAWholeStudyIsNotShown(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := newResearch(t, fsmtest.Options{}, researchRule)
 	ask := r.request(stat.Mean, "study", 1)
 	must.Equal(t, r.q.output(r.mustRun(t, ask)).IsOfStudy, false)

@@ -17,6 +17,7 @@ import (
 	"statnet/roles/querier/failure"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
@@ -132,8 +133,8 @@ func (r *research) dryRun(t *testing.T, ask Request) (*Forecast, error) {
 }
 
 func withAndWithoutProofs(t *testing.T, test func(*testing.T, *research)) {
-	for _, proofs := range []bool{false, true} {
-		t.Run(fmt.Sprint("proofs=", proofs), func(t *testing.T) { test(t, newResearch(t, fsmtest.Options{Proofs: proofs}, researchRule)) })
+	for name, proofs := range level.Cases(t, map[string]bool{"proofs=false": false, "proofs=true": true}, "proofs=true") {
+		t.Run(name, func(t *testing.T) { test(t, newResearch(t, fsmtest.Options{Proofs: proofs}, researchRule)) })
 	}
 }
 
@@ -179,6 +180,7 @@ func TestAResultOfPatientsRulesOutASmallCellAndAllowsItsRepeat(t *testing.T) {
 }
 
 func TestAPooledResultIsInTheWayOfPatients(t *testing.T) {
+	level.SkipIfQuick(t)
 	withAndWithoutProofs(t, func(t *testing.T, r *research) {
 		pooled := r.mustRun(t, r.request(stat.Mean, "study", 1))
 		ask := r.request(stat.Patients, "study", 2)
@@ -192,6 +194,7 @@ func TestAPooledResultIsInTheWayOfPatients(t *testing.T) {
 }
 
 func TestAPooledResultSaysWhichTimePatientsHasUsedUp(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := newResearch(t, fsmtest.Options{}, researchRule)
 	earlier := r.mustRun(t, r.request(stat.Patients, "study", 1)).Query
 	rec := *earlier.Record
@@ -202,6 +205,7 @@ func TestAPooledResultSaysWhichTimePatientsHasUsedUp(t *testing.T) {
 }
 
 func TestARepeatWithOtherRecordingsIsRefused(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := newResearch(t, fsmtest.Options{}, researchRule)
 	ask := r.request(stat.Patients, "study", 1)
 	first := r.mustRun(t, ask)
@@ -211,6 +215,7 @@ func TestARepeatWithOtherRecordingsIsRefused(t *testing.T) {
 }
 
 func TestAMemberWithoutDataNamesTheCommandThatWorks(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, s := range []stat.Statistic{stat.Patients, stat.Mean} {
 		r := newResearch(t, fsmtest.Options{}, researchRule)
 		ask := bare(s, "study")
@@ -227,6 +232,7 @@ func TestAMemberWithoutDataNamesTheCommandThatWorks(t *testing.T) {
 }
 
 func TestAPooledRefusalNamesTheSmallCell(t *testing.T) {
+	level.SkipIfQuick(t)
 	withAndWithoutProofs(t, func(t *testing.T, r *research) {
 		id := shortID(r.mustRun(t, bare(stat.Mean, "most")).Query.ID)
 		r.refuses(t, bare(stat.Mean, "study"), "overlaps query "+id, "in a cell: 1,")
@@ -236,6 +242,7 @@ func TestAPooledRefusalNamesTheSmallCell(t *testing.T) {
 }
 
 func TestAWithdrawalAfterAResultLeavesNoCommand(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, s := range []stat.Statistic{stat.Patients, stat.Mean} {
 		r := newResearch(t, fsmtest.Options{}, researchRule)
 		id := shortID(r.mustRun(t, bare(s, "study")).Query.ID)
@@ -245,6 +252,7 @@ func TestAWithdrawalAfterAResultLeavesNoCommand(t *testing.T) {
 }
 
 func TestResearchAdvisesNoMinimumWhileAGatewayIsAwaited(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, s := range []stat.Statistic{stat.Patients, stat.Mean} {
 		r := newResearch(t, fsmtest.Options{}, researchRule)
 		for _, tt := range []struct {
@@ -272,6 +280,7 @@ func TestResearchAdvisesNoMinimumWhileAGatewayIsAwaited(t *testing.T) {
 }
 
 func TestAQueryThatWasTalliedWithoutAResultPrintsItsRepeat(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := newResearch(t, fsmtest.Options{}, researchRule)
 	settle := r.OnQuery
 	r.OnQuery = func(id record.Hash) {
@@ -317,6 +326,7 @@ func TestPatientsWithErasedTimeIsPartial(t *testing.T) {
 }
 
 func TestAVerifiersRefusalsOfPatientsAreToldApart(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := newResearch(t, fsmtest.Options{Proofs: true}, researchRule)
 	l := r.L
 	l.Cut(60 * 60_000)
@@ -344,6 +354,7 @@ func TestAVerifiersRefusalsOfPatientsAreToldApart(t *testing.T) {
 }
 
 func TestPatientsNamesTheGatewayThatItAwaits(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := newResearch(t, fsmtest.Options{}, researchRule)
 	const gateway = "gateway/gw-2"
 	for want, change := range map[string]func(record.Hash, map[string]*record.Answer){
@@ -385,6 +396,7 @@ func TestAMovedPatientWouldCountTwice(t *testing.T) {
 }
 
 func TestAClinicalQueryOfPatientsNeedsTheirNames(t *testing.T) {
+	level.SkipIfQuick(t)
 	const clinical = "{querier: dr-a, statistics: [patients], signals: [rr], cohorts: [study], min_cohort: 3, purpose: clinical"
 	r := newResearch(t, fsmtest.Options{}, clinical+"}")
 	ask := r.request(stat.Patients, "study", 1)
@@ -398,6 +410,7 @@ func TestAClinicalQueryOfPatientsNeedsTheirNames(t *testing.T) {
 }
 
 func TestAdviceCombinesNoExclusiveGrants(t *testing.T) {
+	level.SkipIfQuick(t)
 	rule := func(querier, statistic, rest string) string {
 		return fmt.Sprintf("{querier: %s, statistics: [%s], signals: [rr], cohorts: [most], min_cohort: 10, %s}", querier, statistic, rest)
 	}
@@ -424,6 +437,7 @@ func TestAdviceCombinesNoExclusiveGrants(t *testing.T) {
 }
 
 func TestAnAuditorCatchesFalseFiguresOfPatients(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := newResearch(t, fsmtest.Options{Proofs: true}, researchRule)
 	ask := r.request(stat.Patients, "study", 1)
 	ask.WithBlobs, ask.WithKey = true, true
@@ -501,6 +515,7 @@ func nextOf(err error) string {
 }
 
 func TestAnAuditedWindowOfPatientsIsNotShortened(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := newResearch(t, fsmtest.Options{}, strings.Replace(researchRule, "}", ", grain: 1h}", 1))
 	whole := r.request(stat.Patients, "study", 2) // 9:00 to 11:00
 	for want, tt := range map[string]struct{ from, to time.Duration }{
@@ -529,6 +544,7 @@ func TestAnAuditedWindowOfPatientsIsNotShortened(t *testing.T) {
 }
 
 func TestAnAuditedQueryOfPatientsNamesOneOfSeveralCohorts(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := newResearch(t, fsmtest.Options{}, researchRule)
 	_, err := r.run(t, r.request(stat.Patients, "", 1))
 	checkError(t, err, cli.Usage, "--cohort: required", "few most study")
@@ -539,6 +555,7 @@ func TestAnAuditedQueryOfPatientsNamesOneOfSeveralCohorts(t *testing.T) {
 }
 
 func TestPatientsStatesTheLeastAndTheMostRecordedTime(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := newResearch(t, fsmtest.Options{}, researchRule)
 	r.L.Worn = func(p record.Pseudonym, epoch uint64) bool { return p != pseudonymOf("p-0001") || epoch%12 != 3 }
 	text := printedAs(t, cli.Table, r.q.output(r.mustRun(t, r.request(stat.Patients, "study", 1))))
@@ -546,6 +563,7 @@ func TestPatientsStatesTheLeastAndTheMostRecordedTime(t *testing.T) {
 }
 
 func TestARepeatWithoutAWindowCountsForMaxRepeats(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := newResearch(t, fsmtest.Options{Proofs: true}, strings.Replace(researchRule, "max_repeats: 300", "max_repeats: 1", 1))
 	open := "statnet report " + shortID(r.mustRun(t, bare(stat.Patients, "study")).Query.ID)
 	r.pass(2 * time.Hour)
@@ -553,6 +571,7 @@ func TestARepeatWithoutAWindowCountsForMaxRepeats(t *testing.T) {
 }
 
 func TestAGatewayThatDeclinesARepeatOfPatientsIsNotAwaited(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := newResearch(t, fsmtest.Options{}, researchRule)
 	ask := r.request(stat.Patients, "study", 1)
 	first := r.mustRun(t, ask)

@@ -9,11 +9,13 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // TestAWindowUnderTheFirstProofSystemHasNoRhythm replaces a cluster's proof keys two hours before it queries.
 func TestAWindowUnderTheFirstProofSystemHasNoRhythm(t *testing.T) {
+	level.SkipIfQuick(t)
 	for first, lacksRhythm := range map[string]bool{record.ProofGroth16: true, record.ProofRhythm: false} {
 		l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true, ProofSystem: first, Statistics: "burden, profile, summary"})
 		l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterProofs, Manifest: bytes.Repeat([]byte{7}, 32), System: record.ProofAllIntervals}))

@@ -19,6 +19,7 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/roles/querier/report"
+	"statnet/test/level"
 	"statnet/test/released"
 	"statnet/test/testkit"
 )
@@ -82,27 +83,26 @@ func TestNoNumberWithoutEveryCheck(t *testing.T) {
 		return func(w *fakeCluster, _ *Querier, _ *StoredQuery) { delete(w.Blobs, blob(w, size)) }
 	}
 	const share, ciphertext = 57_712, 108_592
-	for _, tt := range []struct {
-		name   string
+	for name, tt := range level.Cases(t, map[string]struct {
 		again  Request
 		change func(*fakeCluster, *Querier, *StoredQuery)
 		code   cli.Code
 		words  string
 	}{
-		{"nothing changed", Request{}, nil, cli.OK, ""},
-		{"checked here, too", Request{Reverify: true}, nil, cli.OK, ""},
-		{"ciphertexts are gone, which only a check here needs", Request{}, gone(ciphertext), cli.OK, ""},
-		{"ciphertexts are gone", Request{Reverify: true}, gone(ciphertext), cli.Unavailable, "fetch the ciphertexts and proofs"},
-		{"ciphertexts for the receipt are gone", Request{WithBlobs: true}, gone(ciphertext), cli.OK, ""},
-		{"the share is gone", Request{}, gone(share), cli.Unavailable, "fetch the aggregate and its key-switch shares"},
-		{"the share is another one", Request{}, func(w *fakeCluster, _ *Querier, _ *StoredQuery) { w.Blobs[blob(w, share)][1000] ^= 1 }, cli.VerificationFailed, "VERIFICATION FAILED: shares"},
-		{"the key is gone", Request{}, func(_ *fakeCluster, q *Querier, k *StoredQuery) {
+		"nothing changed":   {Request{}, nil, cli.OK, ""},
+		"checked here, too": {Request{Reverify: true}, nil, cli.OK, ""},
+		"ciphertexts are gone, which only a check here needs": {Request{}, gone(ciphertext), cli.OK, ""},
+		"ciphertexts are gone":                                {Request{Reverify: true}, gone(ciphertext), cli.Unavailable, "fetch the ciphertexts and proofs"},
+		"ciphertexts for the receipt are gone":                {Request{WithBlobs: true}, gone(ciphertext), cli.OK, ""},
+		"the share is gone":                                   {Request{}, gone(share), cli.Unavailable, "fetch the aggregate and its key-switch shares"},
+		"the share is another one":                            {Request{}, func(w *fakeCluster, _ *Querier, _ *StoredQuery) { w.Blobs[blob(w, share)][1000] ^= 1 }, cli.VerificationFailed, "VERIFICATION FAILED: shares"},
+		"the key is gone": {Request{}, func(_ *fakeCluster, q *Querier, k *StoredQuery) {
 			_ = os.Remove(filepath.Join(q.queryDir(k.ID), keyName))
 		}, cli.Unexpected, "of which there is no other copy"},
-		{"the key is of another query", Request{}, func(_ *fakeCluster, _ *Querier, k *StoredQuery) { k.Record.QuerierKey[0] ^= 1 }, cli.Unexpected, "is not the key that the query names"},
-		{"another cluster's verifiers", Request{}, func(_ *fakeCluster, q *Querier, _ *StoredQuery) { q.Policy.Quorum = 2 }, cli.VerificationFailed, "VERIFICATION FAILED: "},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
+		"the key is of another query": {Request{}, func(_ *fakeCluster, _ *Querier, k *StoredQuery) { k.Record.QuerierKey[0] ^= 1 }, cli.Unexpected, "is not the key that the query names"},
+		"another cluster's verifiers": {Request{}, func(_ *fakeCluster, q *Querier, _ *StoredQuery) { q.Policy.Quorum = 2 }, cli.VerificationFailed, "VERIFICATION FAILED: "},
+	}, "nothing changed", "the share is another one", "another cluster's verifiers") {
+		t.Run(name, func(t *testing.T) {
 			w, q, kept, then := asked(t)
 			if tt.change != nil {
 				tt.change(w, q, &kept)
@@ -128,6 +128,7 @@ func TestNoNumberWithoutEveryCheck(t *testing.T) {
 }
 
 func TestOnlyARecentQueryIsSaidNeverToHaveReachedTheLedger(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		days       uint64
 		isRead     bool

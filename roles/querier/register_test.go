@@ -16,6 +16,7 @@ import (
 	"statnet/roles/querier/explain"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 )
 
 // lastHour returns a query that the policy of fsmtest allows.
@@ -33,6 +34,7 @@ func tooFew(w *fakeCluster) func(record.Hash) {
 
 // TestQueryIsAskedOnce follows a query until it is closed without a result.
 func TestQueryIsAskedOnce(t *testing.T) {
+	level.SkipIfQuick(t)
 	stale := &fsm.Refusal{Code: fsm.Stale, Text: "a new key"}
 	for _, tt := range []struct {
 		name   string

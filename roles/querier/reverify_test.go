@@ -16,6 +16,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/querier/report"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
@@ -85,6 +86,7 @@ func (w *provenCluster) verificationOf(t *testing.T, q *Querier, flags Request) 
 }
 
 func TestAResultCountsItsVerifiedEpochs(t *testing.T) {
+	level.SkipIfQuick(t)
 	const absent = "warning epochs: no verifier supplied 4 of 4 proofs"
 	for _, tt := range []struct {
 		name    string
@@ -118,6 +120,7 @@ func TestAResultCountsItsVerifiedEpochs(t *testing.T) {
 }
 
 func TestWarningsLastUntilTheCollectiveKeyIsReplacedToo(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, q := newProvenCluster(t)
 	v, _ := w.verificationOf(t, q, Request{})
 	must.Equal(t, slices.Contains(v.Warnings, replacedKeysWarning), false)
@@ -135,6 +138,7 @@ func TestWarningsLastUntilTheCollectiveKeyIsReplacedToo(t *testing.T) {
 }
 
 func TestMissingKeysAreNoFailedVerification(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, q := newProvenCluster(t)
 	q.Proofs = func(context.Context, record.Hash) (ProofKeys, error) { return nil, errors.New("no verifier has them") }
 	ask := lastHour(q)
@@ -144,6 +148,7 @@ func TestMissingKeysAreNoFailedVerification(t *testing.T) {
 }
 
 func TestASeriesCountsTheEpochsOfEveryHour(t *testing.T) {
+	level.SkipIfQuick(t)
 	var hours []*Result
 	for _, hasPack := range []bool{false, true} {
 		w, q := newProvenCluster(t)

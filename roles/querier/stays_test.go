@@ -13,6 +13,7 @@ import (
 	"statnet/roles/querier/failure"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
@@ -20,6 +21,7 @@ import (
 // TestAPatientWhoMovedCountsOnce moves p-0001 from gw-1 to gw-2 in the middle of the window. Her intervals
 // alternate 16 ms around 800 ms there, and around 824 ms here.
 func TestAPatientWhoMovedCountsOnce(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name     string
 		named    []string
@@ -139,6 +141,7 @@ func TestNamingAFormerPatient(t *testing.T) {
 }
 
 func TestAQueryWithTooManyStaysIsRefused(t *testing.T) {
+	level.SkipIfQuick(t)
 	rec := fsmtest.Keyed(t, fsmtest.Options{}).QueryRecord()
 	add := func(n int) {
 		for range n {

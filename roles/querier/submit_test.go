@@ -15,6 +15,7 @@ import (
 	"statnet/roles/operator/provision"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/wardtest"
 	"statnet/wire"
@@ -69,6 +70,7 @@ func TestCoordinatorHasTimeToAnswer(t *testing.T) {
 // TestServersAreReached checks that servers are reached over the network, and that one that is down
 // gives an error.
 func TestServersAreReached(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := wardtest.Small(t, provision.Spec{})
 	s1, q := wardtest.Open(t, w.Written, "s1"), New(wardtest.Open(t, w.Written, "dr-a"), nil)
 	api := wire.NewServer(s1.Credentials, s1.Log, s1.Known)

@@ -9,6 +9,7 @@ import (
 	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
@@ -42,6 +43,7 @@ func TestAnAdmissionExplainsAnEmptyTrend(t *testing.T) {
 }
 
 func TestATrendStatesARecentAdmission(t *testing.T) {
+	level.SkipIfQuick(t)
 	m, q := newTrends(t, false)
 	m.Change(func(l *fsmtest.Ledger) {
 		w := queriertest.TreatAll(l)

@@ -7,6 +7,7 @@ import (
 	"statnet/chain/record"
 	"statnet/roles/querier/report"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -37,6 +38,7 @@ func TestEveryCutOfATypedWindowIsKnown(t *testing.T) {
 }
 
 func TestAFetchedTrendKnowsItsCut(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, isWidened := range []bool{false, true} {
 		m, q := newTrends(t, false)
 		ask := trendAsk(q, "p-0001")

@@ -14,6 +14,7 @@ import (
 	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
@@ -33,6 +34,7 @@ func movedBeforeTheUpgrade(t *testing.T) (*queriertest.Trends, *Querier) {
 }
 
 func TestAQueryWithoutAnswersNamesAStayBeforeTheUpgrade(t *testing.T) {
+	level.SkipIfQuick(t)
 	m, q := movedBeforeTheUpgrade(t)
 	m.OnQuery = func(id record.Hash) {
 		m.Change(func(l *fsmtest.Ledger) { m.Settle(id, declined(record.DeclinedNoData, "gateway/gw-1")(l, id)) })

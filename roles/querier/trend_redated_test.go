@@ -8,11 +8,13 @@ import (
 
 	"statnet/roles/node/health"
 	"statnet/roles/querier/report"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/wire"
 )
 
 func TestATrendSaysThatAStudyMayHaveMovedIt(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		isResearch, isLive bool
 		state              health.PatchState

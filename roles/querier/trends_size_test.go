@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 	"statnet/test/testkit"
@@ -14,6 +15,7 @@ import (
 // TestAWeekIsHeldCompactly bounds the bytes for each patient. Unpacked, a week takes 230 kB in
 // memory, and its part of the receipt 1.8 MB.
 func TestAWeekIsHeldCompactly(t *testing.T) {
+	level.SkipIfQuick(t)
 	const patients, limit = 3, 100_000
 	m, q := newTrends(t, false)
 	for p := range m.States {

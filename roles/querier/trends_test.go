@@ -17,6 +17,7 @@ import (
 	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 	"statnet/test/testkit"
@@ -130,6 +131,7 @@ func TestNobodyIsNamed(t *testing.T) {
 // TestTrendRefusalNamesTheMissingRight checks that the advised grant covers the trend, for the
 // patients of the query or else of the closest rule.
 func TestTrendRefusalNamesTheMissingRight(t *testing.T) {
+	level.SkipIfQuick(t)
 	rule := func(patient, signal string, statistics ...string) config.Rule {
 		return config.Rule{Querier: "dr-a", Statistics: statistics, Signals: []string{signal}, Patients: []string{patient}, Purpose: "clinical"}
 	}
@@ -199,6 +201,7 @@ func TestATrendNamesThePatientsWhomItLeavesOut(t *testing.T) {
 }
 
 func TestAResultNamesItsPatientsEvenIfTheyWereNotStored(t *testing.T) {
+	level.SkipIfQuick(t)
 	m, q := newTrends(t, false)
 	want := report.Subject{Named: []string{"p-0001", "p-0003"}, Eligible: 2}
 	a, err := q.Run(t.Context(), trendAsk(q, "p-0003", "p-0001", "p-0003"))

@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -45,6 +46,7 @@ func TestAResultTellsUnprovableTimeFromADelay(t *testing.T) {
 }
 
 func TestNoQueryAdvisesWaitingForUnprovableTime(t *testing.T) {
+	level.SkipIfQuick(t)
 	const day = 24 * 3600
 	for name, tt := range map[string]struct {
 		hasCommitted bool
@@ -89,6 +91,7 @@ func TestNoQueryAdvisesWaitingForUnprovableTime(t *testing.T) {
 
 // TestRefusedTimeIsUnprovable covers the time until a BATCH accepts a later SAMPLE of the gateway.
 func TestRefusedTimeIsUnprovable(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		gateway      string
 		beforeLast   uint64 // epochs between the refused one and the window's last

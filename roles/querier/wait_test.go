@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -57,6 +58,7 @@ func TestAFirstQueryToAClusterThatIsDown(t *testing.T) {
 // TestAQueryWaitsForABacklog checks how long a query waits while gw-1 proves its past, and that it keeps
 // the rest of its timeout.
 func TestAQueryWaitsForABacklog(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		automatic  bool
 		done, want time.Duration // until gw-1 has caught up, and until the query is sent

@@ -9,6 +9,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -25,6 +26,7 @@ func (h hangs) Announce(ctx context.Context, queryID []byte) {
 // TestVerifiersHearWhatAServerCanOpen checks that a server announces its readiness at once and then
 // every second.
 func TestVerifiersHearWhatAServerCanOpen(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name  string
 		least int // patients, by the own policy

@@ -8,6 +8,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -80,6 +81,9 @@ func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 		{name: "a wrong c1", want: "differs from the certified one", tally: func(_ *query, b *record.TallyBody) { b.C1[0] ^= 1 }},
 	}
 	for _, proofs := range []bool{false, true} {
+		if level.Quick() && !proofs { // every lie is also told with proofs
+			continue
+		}
 		r := newRoom(t, fsmtest.Options{Proofs: proofs})
 		old := r.ask(t)
 		old.tally(t, nil, 1, 2)

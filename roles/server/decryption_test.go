@@ -12,6 +12,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 )
 
 // TestServersOpenWhatATallyAccepts checks that each server that the TALLY names makes one share,
@@ -92,6 +93,7 @@ func TestAShareIsMadeOnce(t *testing.T) {
 // TestAnotherTallyHasOthersOpen replaces an unresponsive server. The server that has sent a share
 // makes another, and the replaced one makes none when it returns.
 func TestAnotherTallyHasOthersOpen(t *testing.T) {
+	level.SkipIfQuick(t)
 	q := newRoom(t, fsmtest.Options{}).ask(t)
 	q.tally(t, nil, 1, 2)
 	all := q.workers()

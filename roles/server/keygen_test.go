@@ -16,6 +16,7 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -50,39 +51,38 @@ func TestRestartDuringAKeyRotation(t *testing.T) {
 		}
 	}
 	empty := func(w *serverUnderTest) { w.Vault = newVault(t, t.TempDir()+"/new") }
-	for _, tt := range []struct {
-		name   string
+	for name, tt := range level.Cases(t, map[string]struct {
 		rotate func(w *serverUnderTest)
 		lost   bool // this server has no share of the key in use
 		steps  bool // it has one to take towards the next
 	}{
-		{"the next key has just begun", begin, false, true},
-		{"the next key has just begun, the vault is new", func(w *serverUnderTest) {
+		"the next key has just begun": {begin, false, true},
+		"the next key has just begun, the vault is new": {func(w *serverUnderTest) {
 			begin(w)
 			empty(w)
 		}, true, true},
-		{"the vault is new", empty, true, true},
-		{"the vault is an old copy", func(w *serverUnderTest) { w.ledger.Run(w.ledger.QueryRecord()) }, true, true},
-		{"the vault and the copy of the ledger are old", func(w *serverUnderTest) {
+		"the vault is new":         {empty, true, true},
+		"the vault is an old copy": {func(w *serverUnderTest) { w.ledger.Run(w.ledger.QueryRecord()) }, true, true},
+		"the vault and the copy of the ledger are old": {func(w *serverUnderTest) {
 			w.CatchUp = func(context.Context) error { w.ledger.Run(w.ledger.QueryRecord()); return nil }
 		}, true, true},
-		{"the key has no proofs, the cluster has some now", func(w *serverUnderTest) {
+		"the key has no proofs, the cluster has some now": {func(w *serverUnderTest) {
 			w.ledger.Must("operator/op-1", w.ledger.Roster(record.RosterBody{Kind: record.RosterProofs, Manifest: bytes.Repeat([]byte{1}, 32)}))
 		}, false, true},
-		{"the key is in use", func(w *serverUnderTest) {}, false, false},
-		{"the key has been asked, and is 29 days old", aged(29, true), false, false},
-		{"the key has been asked, and is 31 days old", aged(31, true), false, true},
-		{"the key has never been asked, and is 31 days old", aged(31, false), false, false},
-		{"the next key was given up", func(w *serverUnderTest) {
+		"the key is in use":                                {func(w *serverUnderTest) {}, false, false},
+		"the key has been asked, and is 29 days old":       {aged(29, true), false, false},
+		"the key has been asked, and is 31 days old":       {aged(31, true), false, true},
+		"the key has never been asked, and is 31 days old": {aged(31, false), false, false},
+		"the next key was given up": {func(w *serverUnderTest) {
 			w.ledger.KeygenUntil(3, record.RoundKey)
 			w.ledger.Must("server/s3", &record.KeyGen{Epoch: 3, Round: record.RoundComplaint, Set: 0b110, Digest: record.Hash{1}})
 		}, false, true},
-		{"the next key is active, a query has the old one", func(w *serverUnderTest) {
+		"the next key is active, a query has the old one": {func(w *serverUnderTest) {
 			w.ledger.Ask(w.ledger.QueryRecord())
 			w.realKey(t)
 		}, false, false},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
+	}, "the next key has just begun", "the vault is an old copy") {
+		t.Run(name, func(t *testing.T) {
 			w := newServerUnderTest(t, fsmtest.Options{})
 			old := w.realKey(t)
 			tt.rotate(w)

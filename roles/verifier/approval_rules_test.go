@@ -34,7 +34,7 @@ func newSoleApprover(t *testing.T) *soleApprover {
 	t.Helper()
 	b := newVerifierOf(t, fsmtest.Options{})
 	b.Peers, b.KeepAnswers = emptyPeers{b.Peers}, consensus.DefaultRetention
-	b.key = fsmtest.NewKey(t, b.HE, b.Cluster, 1)
+	b.key = b.keyOf(t, 1)
 	b.l.Keygen()
 	b.querierKey = orFatal(b.HE.NewQuerierKey(1))(t)
 	a := &soleApprover{cluster: &cluster{t: t, verifierUnderTest: b, live: b.ledger.Live, now: b.ledger.now}}

@@ -12,6 +12,7 @@ import (
 	"statnet/chain/blob"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -184,6 +185,7 @@ func TestADisputedGatewayGetsItsTurnAgain(t *testing.T) {
 // TestEquivocatorsAmongManyGateways has three gateways show different SAMPLEs of one epoch to two halves
 // of the verifiers, which file no evidence here. Only v1 proposes. The others' next epoch takes one BATCH.
 func TestEquivocatorsAmongManyGateways(t *testing.T) {
+	level.SkipIfQuick(t)
 	n := 1000
 	if testing.Short() {
 		n = 24

@@ -11,6 +11,7 @@ import (
 	"statnet/chain/blob"
 	"statnet/chain/record"
 	"statnet/chain/samples"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -66,21 +67,20 @@ func TestANewVerifierFetchesListsAndPacksInBundles(t *testing.T) {
 	const count = maxIndexLag + 2
 	type edit func(all []samples.Batch)
 	intact, noPack := func([]samples.Batch) {}, func(all []samples.Batch) { all[3].Pack = nil }
-	for _, tt := range []struct {
-		name      string
+	for name, tt := range level.Cases(t, map[string]struct {
 		peers     [3]edit // nil for a silent one
 		calls     int64
 		lacksPack bool
 		waits     time.Duration
 	}{
-		{name: "the first peer has all", peers: [3]edit{intact, intact, intact}, calls: 1},
-		{name: "only the last has a pack", peers: [3]edit{noPack, noPack, intact}, calls: 3},
-		{name: "none has a pack", peers: [3]edit{noPack, noPack, noPack}, calls: 3, lacksPack: true},
-		{name: "a forged pack", peers: [3]edit{func(all []samples.Batch) { all[3].Pack = all[4].Pack }, intact, intact}, calls: 2},
-		{name: "a forged list", peers: [3]edit{func(all []samples.Batch) { all[0].List = nil }, intact, intact}, calls: 2},
-		{name: "a silent peer", peers: [3]edit{nil, intact, intact}, calls: 2, waits: bundleTimeout},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
+		"the first peer has all":   {peers: [3]edit{intact, intact, intact}, calls: 1},
+		"only the last has a pack": {peers: [3]edit{noPack, noPack, intact}, calls: 3},
+		"none has a pack":          {peers: [3]edit{noPack, noPack, noPack}, calls: 3, lacksPack: true},
+		"a forged pack":            {peers: [3]edit{func(all []samples.Batch) { all[3].Pack = all[4].Pack }, intact, intact}, calls: 2},
+		"a forged list":            {peers: [3]edit{func(all []samples.Batch) { all[0].List = nil }, intact, intact}, calls: 2},
+		"a silent peer":            {peers: [3]edit{nil, intact, intact}, calls: 2, waits: bundleTimeout},
+	}, "a forged pack", "a forged list") {
+		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				b := batchBench(t)
 				all := b.provenBatches(t, count)

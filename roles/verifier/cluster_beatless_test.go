@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -17,6 +18,7 @@ import (
 // TestClusterRefusesAChainThatBeginsBeatless checks that no index gets a patient whose commitments are all
 // beatless, and that queries about her still end.
 func TestClusterRefusesAChainThatBeginsBeatless(t *testing.T) {
+	level.SkipIfQuick(t)
 	const newcomer = "p-0007"
 	inCluster(t, fsmtest.Options{Proofs: true}, func(t *testing.T, c *cluster) {
 		var ward *fsmtest.Ward

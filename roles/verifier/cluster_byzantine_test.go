@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -17,44 +18,43 @@ import (
 // the correct TALLY.
 func TestClusterWithAProposerThatLies(t *testing.T) {
 	all, two := []int{0, 1, 2}, []int{0, 2}
-	for _, tt := range []struct {
-		name  string
+	for name, tt := range level.Cases(t, map[string]struct {
 		lines func(c *cluster, l []record.Reply)
 		added []int // the answers in the sum
 		body  func(*record.TallyBody)
 	}{
-		{"drops an answer", func(c *cluster, l []record.Reply) {
+		"drops an answer": {func(c *cluster, l []record.Reply) {
 			l[1] = record.Reply{Gateway: l[1].Gateway, Code: record.ExcludedMissing}
 		}, two, nil},
-		{"calls an answer invalid", func(c *cluster, l []record.Reply) { l[1].Code = record.CodeInvalid }, two, nil},
-		{"calls one answer two", func(c *cluster, l []record.Reply) {
+		"calls an answer invalid": {func(c *cluster, l []record.Reply) { l[1].Code = record.CodeInvalid }, two, nil},
+		"calls one answer two": {func(c *cluster, l []record.Reply) {
 			l[1].Code, l[1].Answers = record.CodeMalformed, [][]byte{l[1].Answers[0], l[1].Answers[0]}
 		}, two, nil},
-		{"drops one with its own objection", func(c *cluster, l []record.Reply) {
+		"drops one with its own objection": {func(c *cluster, l []record.Reply) {
 			l[1].Code, l[1].Objections = record.CodeInvalid, c.objections(l[1], "verifier/v1")
 		}, two, nil},
-		{"drops one with an objection shown twice", func(c *cluster, l []record.Reply) {
+		"drops one with an objection shown twice": {func(c *cluster, l []record.Reply) {
 			l[1].Code, l[1].Objections = record.CodeInvalid, c.objections(l[1], "verifier/v1", "verifier/v1")
 		}, two, nil},
-		{"drops one with a gateway's objection", func(c *cluster, l []record.Reply) {
+		"drops one with a gateway's objection": {func(c *cluster, l []record.Reply) {
 			l[1].Code, l[1].Objections = record.CodeInvalid, c.objections(l[1], "verifier/v1", "gateway/gw-1")
 		}, two, nil},
-		{"drops one with a forged objection", func(c *cluster, l []record.Reply) {
+		"drops one with a forged objection": {func(c *cluster, l []record.Reply) {
 			l[1].Code, l[1].Objections = record.CodeInvalid, c.objections(l[1], "verifier/v1", "verifier/v2", "verifier/v3", "verifier/v4")
 			for _, leaf := range l[1].Objections[1:] {
 				leaf[len(leaf)-1] ^= 1
 			}
 		}, two, nil},
-		{"drops one with objections to another", func(c *cluster, l []record.Reply) {
+		"drops one with objections to another": {func(c *cluster, l []record.Reply) {
 			l[1].Code, l[1].Objections = record.CodeInvalid, c.objections(l[0], "verifier/v1", "verifier/v2")
 		}, two, nil},
-		{"adds an answer twice", nil, []int{0, 1, 2, 0}, nil},
-		{"adds another answer", nil, []int{0, 1, 1}, nil},
-		{"names other patients", nil, all, func(b *record.TallyBody) { b.Patients = []byte{0b11111} }},
-		{"names fewer gateways", nil, all, func(b *record.TallyBody) { b.Gateways-- }},
-		{"names an earlier TALLY", nil, all, func(b *record.TallyBody) { b.Newest = 1 }},
-	} {
-		runCluster(t, tt.name, fsmtest.Options{}, func(t *testing.T, c *cluster) {
+		"adds an answer twice":   {nil, []int{0, 1, 2, 0}, nil},
+		"adds another answer":    {nil, []int{0, 1, 1}, nil},
+		"names other patients":   {nil, all, func(b *record.TallyBody) { b.Patients = []byte{0b11111} }},
+		"names fewer gateways":   {nil, all, func(b *record.TallyBody) { b.Gateways-- }},
+		"names an earlier TALLY": {nil, all, func(b *record.TallyBody) { b.Newest = 1 }},
+	}, "drops one with a forged objection", "adds an answer twice") {
+		runCluster(t, name, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 			id, sent := c.answered(nil)
 			liar := c.muted(id, 0)
 			c.give(sent...)
@@ -117,17 +117,16 @@ func (c *cluster) lie(liar *member, id record.Hash, lines []record.Reply, added 
 
 // TestClusterAddsNoInvalidAnswer covers a proposer that calls an invalid answer valid.
 func TestClusterAddsNoInvalidAnswer(t *testing.T) {
-	for _, tt := range []struct {
-		name   string
+	for name, tt := range level.Cases(t, map[string]struct {
 		proofs bool
 		item   func(c *cluster, id record.Hash, first answers.Item) answers.Item
 	}{
-		{"without a right proof", true, func(c *cluster, id record.Hash, _ answers.Item) answers.Item { return c.unproven(id, gw3) }},
-		{"with a copied ciphertext", false, func(c *cluster, id record.Hash, first answers.Item) answers.Item {
+		"without a right proof": {true, func(c *cluster, id record.Hash, _ answers.Item) answers.Item { return c.unproven(id, gw3) }},
+		"with a copied ciphertext": {false, func(c *cluster, id record.Hash, first answers.Item) answers.Item {
 			return c.answerWith(id, gw3, first.Blobs[0], nil)
 		}},
-	} {
-		runCluster(t, tt.name, fsmtest.Options{Proofs: tt.proofs}, func(t *testing.T, c *cluster) {
+	}, "with a copied ciphertext") {
+		runCluster(t, name, fsmtest.Options{Proofs: tt.proofs}, func(t *testing.T, c *cluster) {
 			id, sent := c.answered(nil)
 			sent[2] = tt.item(c, id, sent[0])
 			liar := c.muted(id, 0)

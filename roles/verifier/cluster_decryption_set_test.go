@@ -10,6 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 )
 
 // withholding has these servers announce themselves and send no share.
@@ -67,6 +68,7 @@ func reissue(q *fsm.Query, servers ...byte) record.TallyBody {
 // TestClusterRemembersAnInvalidShare checks that later queries avoid the server without delay,
 // even after all verifiers have restarted.
 func TestClusterRemembersAnInvalidShare(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		c.rejectServer2()
 		for range 2 {
@@ -111,6 +113,7 @@ func TestClusterLetsNoProposerChooseARejectedServer(t *testing.T) {
 // TestClusterFallsBackOnARejectedServer checks that a repaired server is used when another one
 // fails, and that a valid share restores its standing.
 func TestClusterFallsBackOnARejectedServer(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name    string
 		running []int
@@ -133,6 +136,7 @@ func TestClusterFallsBackOnARejectedServer(t *testing.T) {
 // TestClusterDoesWithoutServersThatWithholdShares checks that with a threshold of 3 of 5, two
 // servers can spoil both TALLYs of one query, but not those of the next.
 func TestClusterDoesWithoutServersThatWithholdShares(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{Servers: 5, Threshold: 3}, func(t *testing.T, c *cluster) {
 		c.withholding(2, 5)
 		id, _ := c.tallied(1, 2, 3, 4, 5)

@@ -8,6 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 )
 
 // TestClusterApprovesNoFalseEnd checks that a Byzantine verifier can end a query neither early
@@ -94,6 +95,7 @@ func TestClusterAnswers(t *testing.T) {
 
 // TestClusterWithTwoQueriesAtOnce checks that each TALLY names the newest one before it.
 func TestClusterWithTwoQueriesAtOnce(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		var ids []record.Hash
 		for i := range 5 {

@@ -12,6 +12,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 )
 
 // giveOnly submits an item to one member, which may refuse it.
@@ -38,6 +39,9 @@ func (c *cluster) approveAll(proposer *member, kind record.Type, body any) {
 func TestClusterChecksEveryExclusion(t *testing.T) {
 	for _, late := range []bool{false, true} {
 		for _, served := range []bool{false, true} {
+			if level.Quick() && (late || !served) {
+				continue
+			}
 			runCluster(t, fmt.Sprintf("late %t, served %t", late, served), fsmtest.Options{}, func(t *testing.T, c *cluster) {
 				id, sent := c.answered(nil)
 				c.mute(true)
@@ -69,10 +73,10 @@ func TestClusterChecksEveryExclusion(t *testing.T) {
 // TestClusterApprovesNoFalseReason gives a false reason for an exclusion that is itself
 // justified.
 func TestClusterApprovesNoFalseReason(t *testing.T) {
-	for name, answer := range map[string]func(*cluster, record.Hash) answers.Item{
+	for name, answer := range level.Cases(t, map[string]func(*cluster, record.Hash) answers.Item{
 		"malformed": func(c *cluster, id record.Hash) answers.Item { return c.malformed(id, gw3) },
 		"declined":  func(c *cluster, id record.Hash) answers.Item { return c.declined(id, gw3, record.DeclinedBudget) },
-	} {
+	}, "malformed") {
 		runCluster(t, name, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 			id, sent := c.answered(nil)
 			c.mute(true)
@@ -96,6 +100,7 @@ func TestClusterApprovesNoFalseReason(t *testing.T) {
 // TestClusterWaitsForNoGatewayThatHasAnswered covers an excluded answer that has reached only the
 // proposer.
 func TestClusterWaitsForNoGatewayThatHasAnswered(t *testing.T) {
+	level.SkipIfQuick(t)
 	type items = []answers.Item
 	for name, answer := range map[string]func(*cluster, record.Hash, items) items{
 		"malformed": func(c *cluster, id record.Hash, _ items) items { return items{c.malformed(id, gw3)} },
@@ -122,6 +127,7 @@ func TestClusterWaitsForNoGatewayThatHasAnswered(t *testing.T) {
 // TestClusterWithAProposerWhoseClockIsAhead checks that the other verifiers approve at their own
 // deadline, and that the proposer need not ask again.
 func TestClusterWithAProposerWhoseClockIsAhead(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		id, sent := c.answered(nil)
 		c.mute(true)

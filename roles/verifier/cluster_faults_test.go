@@ -11,6 +11,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -61,6 +62,7 @@ func (c *cluster) answered(edit func(*record.Query)) (id record.Hash, sent []ans
 // TestClusterWithASilentVerifier checks that a query succeeds while one verifier is down or
 // hangs, whatever its turn.
 func TestClusterWithASilentVerifier(t *testing.T) {
+	level.SkipIfQuick(t)
 	for place := range 4 {
 		for _, hangs := range []bool{false, true} {
 			runCluster(t, fmt.Sprintf("place %d, hangs %t", place, hangs), fsmtest.Options{}, func(t *testing.T, c *cluster) {
@@ -86,6 +88,7 @@ func TestClusterWithASilentVerifier(t *testing.T) {
 
 // TestClusterWithOneThatApprovesEverything checks that an invalid answer is still excluded.
 func TestClusterWithOneThatApprovesEverything(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		id, sent := c.answered(nil)
 		liar := c.turn(id, 2)
@@ -105,6 +108,7 @@ func TestClusterWithOneThatApprovesEverything(t *testing.T) {
 // TestClusterWithOneThatObjectsToEverything checks that the answers still count, and that the
 // objections become evidence against their signer.
 func TestClusterWithOneThatObjectsToEverything(t *testing.T) {
+	level.SkipIfQuick(t)
 	for place := range 4 {
 		runCluster(t, fmt.Sprint("place ", place), fsmtest.Options{}, func(t *testing.T, c *cluster) {
 			id, sent := c.answered(nil)

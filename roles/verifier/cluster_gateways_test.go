@@ -11,6 +11,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -27,6 +28,7 @@ func (c *cluster) excludes(id record.Hash, gateway string) record.Code {
 // TestClusterHearsOfAnswersByOthers checks that an answer counts even if it reached only one
 // verifier, and without waiting for the gateways' deadline.
 func TestClusterHearsOfAnswersByOthers(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name string
 		to   []int // places in Turns
@@ -50,6 +52,7 @@ func TestClusterHearsOfAnswersByOthers(t *testing.T) {
 // TestClusterWithALateGateway checks that a gateway is excluded at 55 % of the timeout, and that
 // its late answer is refused.
 func TestClusterWithALateGateway(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{MinCohort: 1}, func(t *testing.T, c *cluster) {
 		id, sent := c.answered(nil)
 		c.give(sent[0], sent[2])
@@ -73,29 +76,28 @@ func TestClusterWithALateGateway(t *testing.T) {
 // another. With proofs, an answer must prove that it opens the accepted commitments.
 func TestClusterWithABadAnswer(t *testing.T) {
 	type items = []answers.Item
-	for _, tt := range []struct {
-		name    string
+	for name, tt := range level.Cases(t, map[string]struct {
 		proofs  bool
 		item    func(c *cluster, id record.Hash, honest, earlier items) answers.Item
 		refused bool // at once
 		want    record.Code
 	}{
-		{"no ciphertext", false, func(c *cluster, id record.Hash, _, _ items) answers.Item { return c.malformed(id, gw3) }, true, record.CodeMalformed},
-		{"a copied ciphertext", false, func(c *cluster, id record.Hash, honest, _ items) answers.Item {
+		"no ciphertext": {false, func(c *cluster, id record.Hash, _, _ items) answers.Item { return c.malformed(id, gw3) }, true, record.CodeMalformed},
+		"a copied ciphertext": {false, func(c *cluster, id record.Hash, honest, _ items) answers.Item {
 			return c.answerWith(id, gw3, honest[0].Blobs[0], nil)
 		}, false, record.CodeMalformed},
-		{"a ciphertext of an earlier query", false, func(c *cluster, id record.Hash, _, earlier items) answers.Item {
+		"a ciphertext of an earlier query": {false, func(c *cluster, id record.Hash, _, earlier items) answers.Item {
 			return c.answerWith(id, gw3, earlier[2].Blobs[0], nil)
 		}, true, record.CodeMalformed},
-		{"declined", false, func(c *cluster, id record.Hash, _, _ items) answers.Item {
+		"declined": {false, func(c *cluster, id record.Hash, _, _ items) answers.Item {
 			return c.declined(id, gw3, record.DeclinedBudget)
 		}, false, record.ExcludedDeclined + record.Code(record.DeclinedBudget)},
-		{"a proof that does not verify", true, func(c *cluster, id record.Hash, _, _ items) answers.Item { return c.unproven(id, gw3) }, true, record.CodeInvalid},
-		{"a proof of other commitments", true, func(c *cluster, id record.Hash, _, _ items) answers.Item {
+		"a proof that does not verify": {true, func(c *cluster, id record.Hash, _, _ items) answers.Item { return c.unproven(id, gw3) }, true, record.CodeInvalid},
+		"a proof of other commitments": {true, func(c *cluster, id record.Hash, _, _ items) answers.Item {
 			return c.answerWith(id, gw3, c.ciphertext(c.t, 1), func(a *record.Answer) { a.Opened[0].End = a.Opened[1].End })
 		}, true, record.CodeInvalid},
-	} {
-		runCluster(t, tt.name, fsmtest.Options{Proofs: tt.proofs, MinCohort: 1}, func(t *testing.T, c *cluster) {
+	}, "a proof that does not verify") {
+		runCluster(t, name, fsmtest.Options{Proofs: tt.proofs, MinCohort: 1}, func(t *testing.T, c *cluster) {
 			earlier := c.ended()
 			id, sent := c.answered(func(q *record.Query) {
 				if !tt.proofs { // each heartbeat is opened once
@@ -130,6 +132,7 @@ func (c *cluster) ended() []answers.Item {
 // TestClusterWithAGatewayOfTwoAnswers checks that neither answer of an equivocating gateway
 // counts, that the list shows both, and that the gateway is suspended.
 func TestClusterWithAGatewayOfTwoAnswers(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name string
 		to   [2][]int
@@ -171,6 +174,7 @@ func TestClusterBlamesNoGatewayForWhoBringsItsAnswer(t *testing.T) {
 // TestClusterWithOneThatLacksCommitments checks that a query succeeds without one verifier that
 // cannot check answers. If two cannot, their objections end the query from 70 % of its timeout on.
 func TestClusterWithOneThatLacksCommitments(t *testing.T) {
+	level.SkipIfQuick(t)
 	for place := range 4 {
 		for _, two := range []bool{false, true}[:2-min(place, 1)] {
 			runCluster(t, fmt.Sprintf("place %d, two %t", place, two), fsmtest.Options{Proofs: true}, func(t *testing.T, c *cluster) {
@@ -202,6 +206,7 @@ func TestClusterWithOneThatLacksCommitments(t *testing.T) {
 // TestClusterWaitsForNoLateAnswer checks that a list may include or omit an answer that arrived
 // after 55 % of the timeout. Otherwise a trickle of late answers could delay the sum indefinitely.
 func TestClusterWaitsForNoLateAnswer(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{MinCohort: 1}, func(t *testing.T, c *cluster) {
 		id, sent := c.answered(nil)
 		c.mute(true)

@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -34,6 +35,7 @@ func afterSeconds(n int) delay {
 }
 
 func TestClusterWaitsBrieflyForAGatewayThatIsGone(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		absent    time.Duration
 		timeoutMS uint64
@@ -65,6 +67,7 @@ func TestClusterEndsATrendWithoutAGatewayThatIsGone(t *testing.T) {
 }
 
 func TestAProposerAloneCannotCallASlowGatewayGone(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(_ *testing.T, c *cluster) {
 		id, sent := c.answered(nil)
 		proposer := c.turn(id, 0)
@@ -89,6 +92,7 @@ func TestClusterWaitsForASlowGatewayBesideOneThatIsGone(t *testing.T) {
 }
 
 func TestClusterWaitsForAGatewayThatReturns(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(_ *testing.T, c *cluster) {
 		disconnect(gw3, time.Hour, c.members...)
 		id, sent := c.answered(nil)
@@ -123,6 +127,7 @@ func TestClusterKeepsTheAnswerOfAGatewayThatIsGone(t *testing.T) {
 
 // TestClusterWithVerifiersThatCallNoGatewayGone covers restarted verifiers.
 func TestClusterWithVerifiersThatCallNoGatewayGone(t *testing.T) {
+	level.SkipIfQuick(t)
 	for old, want := range map[int]delay{1: afterSeconds(6), 2: afterSeconds(66)} {
 		runCluster(t, fmt.Sprintf("%d of 4", old), fsmtest.Options{}, func(t *testing.T, c *cluster) {
 			id, sent := c.answered(nil)

@@ -6,6 +6,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -14,6 +15,7 @@ import (
 // suppresses that hour. The verifier that plans it was down during the earlier result, and gets that
 // result's list of answers without waiting for a query.
 func TestClusterPlansFromDeclarations(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		lastHour, alone := c.l.QueryRecord().Window(), c.l.Own(gw3)[0]
 		c.l.Worn = func(p record.Pseudonym, epoch uint64) bool {

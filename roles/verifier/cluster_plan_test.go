@@ -10,6 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -52,6 +53,7 @@ func (c *cluster) whole(proposer *member, id record.Hash, sent []answers.Item) r
 // TestClusterWithTwoDoctorsAtOnce plans two queries before either has a result. The second result
 // is audited against the first, even if its sum was proposed earlier.
 func TestClusterWithTwoDoctorsAtOnce(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		half := c.l.QueryRecord().From + 1800 // before it only one patient has recorded
 		c.l.Worn = func(p record.Pseudonym, epoch uint64) bool {
@@ -76,6 +78,7 @@ func TestClusterWithTwoDoctorsAtOnce(t *testing.T) {
 // TestClusterPlansWithoutSilentGateways retries a query that disclosure control refused because a
 // gateway was offline. The retry suppresses that gateway's patients and does not wait for it.
 func TestClusterPlansWithoutSilentGateways(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{Proofs: true, Gateways: 4}, func(t *testing.T, c *cluster) {
 		c.ended()
 		first, sent := c.answered(nil)

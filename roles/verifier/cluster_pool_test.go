@@ -9,6 +9,7 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/testkit"
 )
 
@@ -22,6 +23,7 @@ func (c *cluster) upload() {
 // TestClusterJudgesAKey checks that verifiers accept valid key shares at once and abort the key
 // generation for an invalid one, even if the first verifier is unresponsive.
 func TestClusterJudgesAKey(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name   string
 		bad    bool // the proof of one share

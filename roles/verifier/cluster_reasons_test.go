@@ -7,11 +7,13 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 )
 
 // TestClusterEndsWithAReason checks that a query without a result ends as soon as all gateways
 // have answered, and not only at the deadline for a TALLY.
 func TestClusterEndsWithAReason(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name    string
 		edit    func(*record.Query)

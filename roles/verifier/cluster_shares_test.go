@@ -12,6 +12,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 )
 
 // tallied registers a query, submits all answers and waits for the TALLY.
@@ -27,6 +28,7 @@ func (c *cluster) tallied(servers ...int) (id record.Hash, q *fsm.Query) {
 // TestClusterReplacesASilentServer checks that an unresponsive server is replaced after a tenth
 // of the timeout, and that a server which has sent its share stays in the decryption set.
 func TestClusterReplacesASilentServer(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, proofs := range []bool{false, true} {
 		for silent := 1; silent <= 3; silent++ {
 			runCluster(t, fmt.Sprintf("server %d, proofs %t", silent, proofs), fsmtest.Options{Proofs: proofs}, func(t *testing.T, c *cluster) {
@@ -71,17 +73,16 @@ func TestClusterWaitsForASlowServer(t *testing.T) {
 
 // TestClusterWithAWrongShare checks that an invalid share ends the query with that outcome.
 func TestClusterWithAWrongShare(t *testing.T) {
-	for _, tt := range []struct {
-		name   string
+	for name, tt := range level.Cases(t, map[string]struct {
 		proofs bool
 		to     []int // the others hear of it
 		change func(data, proof []byte)
 	}{
-		{"is no share", false, nil, func(data, _ []byte) { copy(data[len(data)/2:], bytes.Repeat([]byte{0xff}, 16)) }},
-		{"is no share, and one verifier has it", false, []int{1}, func(data, _ []byte) { copy(data[len(data)/2:], bytes.Repeat([]byte{0xff}, 16)) }},
-		{"proof does not verify", true, nil, func(_, proof []byte) { proof[0] = 'x' }},
-	} {
-		runCluster(t, tt.name, fsmtest.Options{Proofs: tt.proofs}, func(t *testing.T, c *cluster) {
+		"is no share":                          {false, nil, func(data, _ []byte) { copy(data[len(data)/2:], bytes.Repeat([]byte{0xff}, 16)) }},
+		"is no share, and one verifier has it": {false, []int{1}, func(data, _ []byte) { copy(data[len(data)/2:], bytes.Repeat([]byte{0xff}, 16)) }},
+		"proof does not verify":                {true, nil, func(_, proof []byte) { proof[0] = 'x' }},
+	}, "proof does not verify") {
+		runCluster(t, name, fsmtest.Options{Proofs: tt.proofs}, func(t *testing.T, c *cluster) {
 			c.deliver = func(server int, share answers.Item) {
 				if server != 2 {
 					c.hand(share) // the query may be over
@@ -108,6 +109,7 @@ func TestClusterWithAWrongShare(t *testing.T) {
 // TestClusterWithoutShares checks that the query ends at 95 % of its timeout. Its result still
 // counts as released, because servers may have given shares to the querier.
 func TestClusterWithoutShares(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		c.deliver = func(int, answers.Item) {}
 		id, _ := c.tallied(1, 2, 3)

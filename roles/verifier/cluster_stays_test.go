@@ -10,6 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -76,6 +77,7 @@ func TestAnAnswerWithoutDataIsNotTakenOnTrust(t *testing.T) {
 // TestClusterCountsAMovedPatientOnce asks about a window in which a patient moved from gw-2 to gw-1. If
 // gw-2 declines, the TALLY names her time there as not summed.
 func TestClusterCountsAMovedPatientOnce(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, both := range map[string]bool{"both gateways answer": true, "the former gateway declines": false} {
 		runCluster(t, name, fsmtest.Options{Proofs: true, MinCohort: 1}, func(t *testing.T, c *cluster) {
 			her := record.PseudonymOf(c.Cluster.Name, "p-0004")

@@ -10,6 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 )
 
 // insist submits an item, as real nodes do, until a quorum has accepted or refused it.
@@ -64,6 +65,7 @@ func TestClusterAfterAStop(t *testing.T) {
 
 // TestClusterAfterAPowerCut checks that no gateway or server has to submit an item again.
 func TestClusterAfterAPowerCut(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		cut := func(give ...answers.Item) {
 			c.mute(true)
@@ -91,6 +93,7 @@ func TestClusterAfterAPowerCut(t *testing.T) {
 // TestClusterObjectsOnce checks that a verifier which objected because it could not check an
 // answer signs no second VERDICT once it can.
 func TestClusterObjectsOnce(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{Proofs: true}, func(t *testing.T, c *cluster) {
 		id := c.ask(nil)
 		bad, m := c.unproven(id, gw3), c.members[0]

@@ -89,7 +89,7 @@ func newCluster(t *testing.T, o fsmtest.Options, prepare ...func(*cluster)) *clu
 		l.Sample(l.LastEpoch()-13, l.LastEpoch())
 		l.Cut(1000)
 	} else {
-		c.key = fsmtest.NewKey(t, c.HE, c.Cluster, 1)
+		c.key = c.keyOf(t, 1)
 		l.Keygen()
 	}
 	c.querierKey = orFatal(c.HE.NewQuerierKey(1))(t)

@@ -12,6 +12,7 @@ import (
 	"statnet/chain/validate"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/wire"
 )
 
@@ -38,6 +39,7 @@ func (c *cluster) trend(id record.Hash, gateway string, edit func(*answers.Item,
 // answered, without a sum or servers. A gateway that opens other states than the accepted ones is
 // excluded.
 func TestClusterAnswersATrend(t *testing.T) {
+	level.SkipIfQuick(t)
 	lie := func(item *answers.Item, a *record.Answer) {
 		item.Blobs[1] = item.Blobs[1][:len(item.Blobs[1])-36]
 		a.Parts[0].Proof, a.Parts[0].ProofSize = sha256.Sum256(item.Blobs[1]), uint64(len(item.Blobs[1]))

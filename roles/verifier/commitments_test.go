@@ -11,6 +11,7 @@ import (
 	"statnet/chain"
 	"statnet/chain/consensus"
 	"statnet/chain/record"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -43,6 +44,7 @@ func (c *countedLeaves) Leaf(index uint64) ([]byte, error) {
 }
 
 func TestIndexIsBuiltInChunksAndResumes(t *testing.T) {
+	level.SkipIfQuick(t)
 	b := batchBench(t)
 	refs := b.addBatches(t, indexChunk+10)
 	ledger, log := &countedLeaves{Ledger: b.Ledger}, new(testkit.Log)

@@ -6,6 +6,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -16,6 +17,7 @@ func release(l *fsmtest.Ledger, id record.Hash) {
 }
 
 func TestOnlyRoutineCheckpointsAreHeldBackFromGateways(t *testing.T) {
+	level.SkipIfQuick(t)
 	const held = 3 * holdPerGateway
 	for name, tt := range map[string]struct {
 		log  func(*fsmtest.Ledger, record.Hash)

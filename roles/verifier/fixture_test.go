@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"path/filepath"
 	"sync"
@@ -127,11 +128,25 @@ func (c colleague) Blob(_ context.Context, _ string, digest []byte, _ int64) ([]
 	return nil, errors.New("not here")
 }
 
+// madeKeys holds the collective keys by what they depend on. The tests only read them.
+var madeKeys sync.Map
+
+// keyOf returns a collective key of the ledger's servers, which is made once for all tests.
+func (b *verifierUnderTest) keyOf(t testing.TB, generation uint64) *fsmtest.Key {
+	t.Helper()
+	name := fmt.Sprint(generation, b.Cluster.Decryption.Threshold, b.Cluster.Servers)
+	key, ok := madeKeys.Load(name)
+	if !ok {
+		key, _ = madeKeys.LoadOrStore(name, fsmtest.NewKey(t, b.HE, b.Cluster, generation))
+	}
+	return key.(*fsmtest.Key)
+}
+
 // keygen logs rounds 1 to 4 for the ledger's servers. change may alter a set's key bytes and proof.
 func (b *verifierUnderTest) keygen(t testing.TB, change func(set he.Set, key, proof []byte) (k, p []byte)) {
 	t.Helper()
 	generation, _ := b.l.State.NextKeyGeneration()
-	b.key = fsmtest.NewKey(t, b.HE, b.Cluster, generation)
+	b.key = b.keyOf(t, generation)
 	b.l.Reveal(b.key, func(sub *he.PublicSubKey, r *record.KeyGen) {
 		key, proof := sub.Bytes(), b.proof(record.ProofSize, byte(sub.Set()))
 		if change != nil {

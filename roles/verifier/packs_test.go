@@ -11,6 +11,7 @@ import (
 	"statnet/chain/record"
 	"statnet/chain/samples"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -123,6 +124,7 @@ func (distantPeers) Named(context.Context, string, []byte, int64, func([]byte) e
 }
 
 func TestAbsentPacksDoNotSlowANewVerifier(t *testing.T) {
+	level.SkipIfQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		const batches = 50
 		b := batchBench(t)

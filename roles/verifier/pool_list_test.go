@@ -5,6 +5,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -41,6 +42,7 @@ func TestARefusalCoversNoValidAncestor(t *testing.T) {
 
 // TestAFullAbandonedBranchGivesWay covers a gateway that has lost its disk with a day's SAMPLEs pending.
 func TestAFullAbandonedBranchGivesWay(t *testing.T) {
+	level.SkipIfQuick(t)
 	b := batchBench(t)
 	last := b.l.LastEpoch()
 	for e := last - maxPending; e < last; e++ {

@@ -10,6 +10,7 @@ import (
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -102,22 +103,21 @@ func TestEpochStatements(t *testing.T) {
 }
 
 func TestKeySharesAreJudged(t *testing.T) {
-	for _, tt := range []struct {
-		name   string
+	for name, tt := range level.Cases(t, map[string]struct {
 		change func(key, proof []byte) (k, p []byte)
 		want   record.Code
 	}{
-		{"valid", func(key, proof []byte) ([]byte, []byte) { return key, proof }, record.CodeValid},
-		{"an invalid proof", func(key, proof []byte) ([]byte, []byte) { proof[0] = 'x'; return key, proof }, record.CodeInvalid},
-		{"a proof of another size", func(key, proof []byte) ([]byte, []byte) { return key, proof[1:] }, record.CodeMalformed},
-		{"a key of another size", func(key, proof []byte) ([]byte, []byte) { return key[1:], proof }, record.CodeMalformed},
-		{"a key that does not open its commitment", func(key, proof []byte) ([]byte, []byte) { key[len(key)-9] ^= 1; return key, proof }, record.CodeInvalid},
-		{"a key that is none", func(key, proof []byte) ([]byte, []byte) {
+		"valid":                   {func(key, proof []byte) ([]byte, []byte) { return key, proof }, record.CodeValid},
+		"an invalid proof":        {func(key, proof []byte) ([]byte, []byte) { proof[0] = 'x'; return key, proof }, record.CodeInvalid},
+		"a proof of another size": {func(key, proof []byte) ([]byte, []byte) { return key, proof[1:] }, record.CodeMalformed},
+		"a key of another size":   {func(key, proof []byte) ([]byte, []byte) { return key[1:], proof }, record.CodeMalformed},
+		"a key that does not open its commitment": {func(key, proof []byte) ([]byte, []byte) { key[len(key)-9] ^= 1; return key, proof }, record.CodeInvalid},
+		"a key that is none": {func(key, proof []byte) ([]byte, []byte) {
 			copy(key[len(key)/2:], bytes.Repeat([]byte{0xff}, len(key)))
 			return key, proof
 		}, record.CodeInvalid},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
+	}, "valid", "an invalid proof") {
+		t.Run(name, func(t *testing.T) {
 			b := newVerifierUnderTest(t)
 			first := he.Set(b.l.State.SubKeySets()[0])
 			b.keygen(t, func(set he.Set, key, proof []byte) ([]byte, []byte) {

@@ -6,6 +6,7 @@ import (
 	"statnet/chain/answers"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -59,6 +60,7 @@ func TestOnlyAnswersBeforeAQueryAreReplays(t *testing.T) {
 }
 
 func TestTheCheckOfAnAnswerCostsTheSameAtAnyCount(t *testing.T) {
+	level.SkipIfQuick(t)
 	withSoleApprover(t, func(t *testing.T, a *soleApprover) {
 		older := a.box.q
 		answer := answerIn(t, finishQuery(t, a))

@@ -16,6 +16,7 @@ import (
 	"statnet/ecg/file"
 	"statnet/ecg/table"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -44,6 +45,7 @@ func offeredSources(t *testing.T, message string) (sources []config.Source) {
 // TestAnAmbiguityFailsOnePatch checks that the other patch keeps recording, and that the state and the
 // log suggest valid lines for node.yaml.
 func TestAnAmbiguityFailsOnePatch(t *testing.T) {
+	level.SkipIfQuick(t)
 	counts := rowsOf(0, 5000, func(i int) string { return fmt.Sprint(spike(i) + 600) })
 	ambiguous := rrSourceOf(testkit.Write(t, filepath.Join(t.TempDir(), "it's #1, a: b.txt"), counts))
 	var log strings.Builder

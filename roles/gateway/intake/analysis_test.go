@@ -14,6 +14,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/synth"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -48,6 +49,7 @@ func eventsOfEpoch(t *testing.T, cfg config.Source, crash bool, runs ...time.Dur
 // TestRestartWithinAnEpoch checks that a clean stop keeps the detected events. After a crash, the
 // part that was not analysed counts as lost signal, not as a pause or asystole.
 func TestRestartWithinAnEpoch(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, crash := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			restart := time.Now().Add(150 * time.Second).UnixMicro()
@@ -71,6 +73,7 @@ func TestRestartWithinAnEpoch(t *testing.T) {
 }
 
 func TestRestartWithinAnEpisodeOfAF(t *testing.T) {
+	level.SkipIfQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		cfg := config.Source{RateHz: 130, Rhythm: "paf", Live: true, Start: time.Now().Add(-10 * time.Minute)}
 		got := event.Join(eventsOfEpoch(t, cfg, false, 150*time.Second, 170*time.Second).Events)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"statnet/ecg/synth"
+	"statnet/test/level"
 	"statnet/test/polar"
 )
 
@@ -20,6 +21,7 @@ func TestAnH10ThatSettlesLosesNoObservedBeats(t *testing.T) {
 
 // TestAnH10ThatSettlesAddsNoBeats uses a slow heart, whose long intervals leave room for false beats.
 func TestAnH10ThatSettlesAddsNoBeats(t *testing.T) {
+	level.SkipIfQuick(t)
 	const meanMS = 1430
 	for seed := range uint64(40) {
 		batch, _ := listen(t, radioOf(t, "polar-pmd"), sourceState{}, polar.H10Link(t, radioStart, 15*time.Second, synth.Config{Seed: seed, MeanMS: meanMS}))

@@ -15,6 +15,7 @@ import (
 	"statnet/config"
 	"statnet/ecg/file"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -38,6 +39,7 @@ func (silent) Run(ctx context.Context, _ []byte, _ func(store.PatientBatch) erro
 // TestImportProgress follows a history of 20 batches beside a file that cannot be read and a live
 // patch that stays silent. Neither of those two keeps the import running.
 func TestImportProgress(t *testing.T) {
+	level.SkipIfQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		mem := newMemory()
 		c, _ := collectorOf(t, mem,
@@ -157,6 +159,7 @@ func withoutNotedBytes(all []store.PatientBatch) []store.PatientBatch {
 }
 
 func TestOnlyAnOlderImportOfTheSameSamplesGetsTheDigestOfItsBytes(t *testing.T) {
+	level.SkipIfQuick(t)
 	src, list := minuteFiles(t)[0], minuteFiles(t)[1]
 	older := func(s *sourceState) { s.Bytes = "" }
 	onWard := func(src config.Source, state []byte) []store.PatientBatch { return batchesOf(t, replay(src), state) }

@@ -11,6 +11,7 @@ import (
 	"statnet/config"
 	"statnet/roles/node/filesource"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -60,6 +61,7 @@ var misreadStates = map[string]string{
 }
 
 func TestAMisreadListStaysImported(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, src := range misreadLists(t) {
 		t.Run(name, func(t *testing.T) {
 			state, ward, study := []byte(misreadStates[name]), replay(src), &openStudy{}
@@ -78,6 +80,7 @@ func TestAMisreadListStaysImported(t *testing.T) {
 }
 
 func TestAMisreadListIsNotRepeatedUnderAnotherStart(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, src := range misreadLists(t) {
 		t.Run(name, func(t *testing.T) {
 			want := "imported before with start: " + filesource.FormatTime(src.Start)

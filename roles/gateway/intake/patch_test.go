@@ -12,6 +12,7 @@ import (
 	"statnet/config"
 	"statnet/ecg"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -88,6 +89,7 @@ func TestAClockThatWasAhead(t *testing.T) {
 // heartbeats arrive as before, the operator sees which one failed, and it resumes as soon as it
 // can.
 func TestAFailedPatchDoesNotStopTheOthers(t *testing.T) {
+	level.SkipIfQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		mem := newMemory()
 		mem.state["p-a"] = []byte(`{"kind":"ble","written":"by a later version"}`)

@@ -11,6 +11,7 @@ import (
 
 	"statnet/config"
 	"statnet/roles/node/filesource"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -89,6 +90,7 @@ func TestAnOverlappingRecordingSaysThatTheEarlierOneStays(t *testing.T) {
 }
 
 func TestAResearchClusterJoinsNoLongerFileToAnImport(t *testing.T) {
+	level.SkipIfQuick(t)
 	inResearch := func(c *Config) { c.InResearchFolder = true }
 	longer := []string{rowsOf(0, 400*250, func(i int) string { return fmt.Sprint(spike(i)) }), rowsOf(0, 500, func(int) string { return "800" })}
 	for i, src := range minuteFiles(t) {

@@ -11,6 +11,7 @@ import (
 
 	"statnet/ecg/ble"
 	"statnet/roles/gateway/intake/bluetooth"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -68,6 +69,7 @@ func TestAQuarantineEnds(t *testing.T) {
 
 // TestAStalledMachineExcludesNoPatch has every child stay silent for a while, as on an overloaded machine.
 func TestAStalledMachineExcludesNoPatch(t *testing.T) {
+	level.SkipIfQuick(t)
 	for stall := 10 * time.Second; stall <= 90*time.Second; stall += 10 * time.Second {
 		synctest.Test(t, func(t *testing.T) {
 			served := serveThree(t, stall, func(ble.Order) error {
@@ -170,6 +172,7 @@ func (w *fragileWard) excluded() (patches []int) {
 // TestAPatchThatStaysBadCostsTheOthersLittle has patches crash the radio for three hours. Trying them
 // again must not take much of the others' time, and they must return once they work.
 func TestAPatchThatStaysBadCostsTheOthersLittle(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, bad := range [][]int{{3}, {3, 4}} {
 		synctest.Test(t, func(t *testing.T) {
 			const length = 3 * time.Hour
@@ -196,6 +199,7 @@ func TestAPatchThatStaysBadCostsTheOthersLittle(t *testing.T) {
 
 // TestOfTwoPatchesThatReturnOnlyTheBadOneIsExcluded repairs each of two patches whose quarantines end within a minute.
 func TestOfTwoPatchesThatReturnOnlyTheBadOneIsExcluded(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, repaired := range []int{3, 4} {
 		synctest.Test(t, func(t *testing.T) {
 			w := startFragileWard(t, 3, 4)

@@ -13,6 +13,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/synth"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -175,6 +176,7 @@ func TestSilentPatchIsDisconnected(t *testing.T) {
 // TestPatchThatStaysAwakeIsDisconnectedAgain checks that the patch is disconnected again after each
 // whole epoch without events.
 func TestPatchThatStaysAwakeIsDisconnectedAgain(t *testing.T) {
+	level.SkipIfQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := newPatch(t)
 		s.play(95*time.Minute, s.flat, true)

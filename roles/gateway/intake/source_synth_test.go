@@ -12,6 +12,7 @@ import (
 
 	"statnet/config"
 	"statnet/ecg"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -30,6 +31,7 @@ func playLive(t *testing.T, src *synthSource, mem *memory, d time.Duration) {
 }
 
 func TestSynthHistoryIsWholeEpochs(t *testing.T) {
+	level.SkipIfQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		mem := newMemory()
 		src := synthOf(config.Source{RateHz: 250, History: config.Duration(15 * time.Minute)})
@@ -54,6 +56,7 @@ func TestSynthHistoryIsWholeEpochs(t *testing.T) {
 
 // TestSynthHistoryWithStart checks that the history does not depend on when the process starts.
 func TestSynthHistoryWithStart(t *testing.T) {
+	level.SkipIfQuick(t)
 	const history = 10 * time.Minute
 	for _, tt := range []struct {
 		name   string
@@ -150,6 +153,7 @@ func TestRestartRepeatsNothing(t *testing.T) {
 // TestRestartCatchesUp checks that an hour of downtime is filled in, even from the state of an
 // earlier release, which included its detector.
 func TestRestartCatchesUp(t *testing.T) {
+	level.SkipIfQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		mem := newMemory()
 		mem.state[patient] = fmt.Appendf(nil, `{"kind":"synth","until":%d,"run":1,"live":true,"resume":{"start":1,"line":"AA=="}}`, time.Now().Add(-time.Hour).UnixMicro())
@@ -187,6 +191,7 @@ func TestClockJumpIsAGap(t *testing.T) {
 // TestSynthPatientSurvivesARestart checks that the rate of every hour follows from the seed and the
 // time, whichever run of the source generates it, and that the patient has a night.
 func TestSynthPatientSurvivesARestart(t *testing.T) {
+	level.SkipIfQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		// beats counts those of the five minutes before now, in the run after the given one.
 		beats := func(seed uint64, run int) int {

@@ -11,6 +11,7 @@ import (
 
 	"statnet/config"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -69,6 +70,7 @@ func editedState(t *testing.T, src config.Source, change func(*sourceState)) []b
 }
 
 func TestAStudyDividesAFileFromItsBeginningWhateverItsStart(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, src := range minuteFiles(t) {
 		src.Start = time.UnixMicro((firstFree + 1) * microsPerEpoch)
 		want, s := batchesOf(t, replay(src), nil)[0].Beats, &openStudy{overtakes: 1}
@@ -87,6 +89,7 @@ func TestTheFirstBeatOfAListBeginsAnEpoch(t *testing.T) {
 }
 
 func TestAStudyKeepsTheImportsOfEarlierReleases(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, src := range minuteFiles(t) {
 		undated, later := src, src
 		undated.Start, later.Start = time.Time{}, src.Start.Add(time.Hour)
@@ -108,6 +111,7 @@ func TestAStudyKeepsTheImportsOfEarlierReleases(t *testing.T) {
 }
 
 func TestAnotherReadingOfAnOlderImportReplacesNothing(t *testing.T) {
+	level.SkipIfQuick(t)
 	src, s := minuteFiles(t)[0], new(openStudy)
 	s.run(t, src, editedState(t, src, func(s *sourceState) { s.Digest = "another reading" }))
 	must.Equal(t, len(s.recording), 0)

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -51,6 +52,7 @@ var harms = map[string]func(t *testing.T, file string){
 }
 
 func TestDamagedKeysAreWrittenAgain(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, harm := range harms {
 		t.Run(name, func(t *testing.T) {
 			f := newFolder(t, "ward")
@@ -104,7 +106,7 @@ func TestUnknownKeysAreReportedAndLeft(t *testing.T) {
 }
 
 func TestAnotherPassphraseReplacesNoIntactKeys(t *testing.T) {
-	for name, harm := range harms {
+	for name, harm := range level.Cases(t, harms, "one bit") {
 		for _, harmed := range []string{keysFile, keysCopyFile} {
 			t.Run(name+" in "+harmed, func(t *testing.T) {
 				f := newFolder(t, "ward")

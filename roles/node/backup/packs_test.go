@@ -8,6 +8,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/chain/samples"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -111,6 +112,7 @@ func TestTheBackupGetsPacksWhenTheirVerifierReturns(t *testing.T) {
 }
 
 func TestAPackKeepsItsFileWithinTheLimit(t *testing.T) {
+	level.SkipIfQuick(t)
 	must.Equal(t, maxFile, 9_764_864) // statnet 0.11 reads no larger file
 	w := newPackedWard(t)
 	tooLarge, large := w.runPackedEpoch(), w.runPackedEpoch()

@@ -13,6 +13,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -62,39 +63,38 @@ func (w *ward) replaceVerifiers() (former []string) {
 
 // A forged CUT shows whether signatures are verified. No honest verifier would cosign it.
 func TestARebuildSkipsSignaturesOnlyUnderAValidCheckpoint(t *testing.T) {
-	for _, tt := range []struct {
-		name  string
+	for name, tt := range level.Cases(t, map[string]struct {
 		forge func(w *ward) (checkpoint []byte)
 		want  error
 	}{
-		{"under the checkpoint", func(w *ward) []byte { w.smuggleCut(); return w.Note(w.size()) }, nil},
-		{"after the checkpoint", func(w *ward) []byte { w.smuggleCut(); return w.Note(w.size() - 1) }, chain.ErrProtocol},
-		{"without a checkpoint", func(w *ward) []byte { w.smuggleCut(); return nil }, chain.ErrProtocol},
-		{"without a quorum", func(w *ward) []byte { w.smuggleCut(); return w.Note(w.size(), w.Verifiers[:2]...) }, note.ErrQuorum},
-		{"in place of a cosigned leaf", func(w *ward) []byte {
+		"under the checkpoint": {func(w *ward) []byte { w.smuggleCut(); return w.Note(w.size()) }, nil},
+		"after the checkpoint": {func(w *ward) []byte { w.smuggleCut(); return w.Note(w.size() - 1) }, chain.ErrProtocol},
+		"without a checkpoint": {func(w *ward) []byte { w.smuggleCut(); return nil }, chain.ErrProtocol},
+		"without a quorum":     {func(w *ward) []byte { w.smuggleCut(); return w.Note(w.size(), w.Verifiers[:2]...) }, note.ErrQuorum},
+		"in place of a cosigned leaf": {func(w *ward) []byte {
 			other := newWard(w.t)
 			other.Cut(20)
 			w.smuggleCut()
 			return other.Note(w.size())
 		}, chain.ErrFork},
-		{"under a checkpoint of later verifiers", func(w *ward) []byte {
+		"under a checkpoint of later verifiers": {func(w *ward) []byte {
 			w.replaceVerifiers()
 			w.smuggleCut()
 			return w.Note(w.size())
 		}, nil},
-		{"under a checkpoint of replaced verifiers", func(w *ward) []byte {
+		"under a checkpoint of replaced verifiers": {func(w *ward) []byte {
 			former := w.replaceVerifiers()
 			w.smuggleCut()
 			return w.Note(w.size(), former...)
 		}, note.ErrQuorum},
-		{"under a checkpoint of verifiers that no quorum has approved", func(w *ward) []byte {
+		"under a checkpoint of verifiers that no quorum has approved": {func(w *ward) []byte {
 			body, paths := w.newcomers()
 			w.smuggle(w.Seal(w.Verifiers[0], w.Roster(body, w.Verifiers[0])))
 			w.smuggleCut()
 			return w.Note(w.size(), slices.Concat(w.Verifiers, paths)...)
 		}, chain.ErrProtocol},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
+	}, "under the checkpoint", "without a quorum") {
+		t.Run(name, func(t *testing.T) {
 			w := newWard(t)
 			w.saveWith(tt.forge(w))
 			_, err := w.startRebuild()

@@ -18,6 +18,7 @@ import (
 	"statnet/crypto/zk"
 	"statnet/internal/cli"
 	"statnet/roles/operator/provision"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
@@ -106,7 +107,7 @@ func TestEnrolRefusesWhatADishonestCoordinatorSends(t *testing.T) {
 		return forgery{genesis: func(g *record.Genesis) { g.UnixMS = uint64(noon.Add(offset).UnixMilli()) }}
 	}
 	calls := uint64(0)
-	for name, tt := range map[string]struct {
+	for name, tt := range level.Cases(t, map[string]struct {
 		forgery
 		want string
 	}{
@@ -135,7 +136,7 @@ func TestEnrolRefusesWhatADishonestCoordinatorSends(t *testing.T) {
 		"a GENESIS with other keys":    {forgery{genesis: func(g *record.Genesis) { g.Officers.Keys[1] = [32]byte(key) }}, "GENESIS is not the first record"},
 		"a GENESIS for each node":      {forgery{genesis: func(g *record.Genesis) { calls++; g.UnixMS += calls }}, "has received another GENESIS"},
 		"a certificate for a stranger": {forgery{identity: func(id *pki.Identity) { id.ID = "stranger" }}, "was issued to"},
-	} {
+	}, "a further right", "a GENESIS with other keys", "a certificate for a stranger") {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			file := twoMachines(t)
@@ -152,6 +153,7 @@ func withPatient(rules []config.Rule, patient string) []config.Rule {
 }
 
 func TestEnrolAcceptsAGenesisAtTheLimitsOfItsAge(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, offset := range []time.Duration{-6 * 24 * time.Hour, 10 * time.Minute} {
 		file := twoMachines(t)
 		token := mockCoordinator(t, file, forgery{genesis: func(g *record.Genesis) { g.UnixMS = uint64(noon.Add(offset).UnixMilli()) }})
@@ -203,11 +205,11 @@ func TestASubstitutedKeyOfAnotherPartyChangesTheFingerprint(t *testing.T) {
 func TestACopyWithOtherHoldersOrProofsChangesTheFingerprint(t *testing.T) {
 	file := edited(t, twoMachines(t), "{id: dpo-a}", "{id: dpo-a}, {id: dpo-c}")
 	file = edited(t, file, "{id: op-b, host: b.example}", "{id: op-b, host: b.example}, {id: op-c, host: c.example}")
-	for name, other := range map[string]string{
+	for name, other := range level.Cases(t, map[string]string{
 		"an officer's host": edited(t, file, "{id: dpo-c}", "{id: dpo-c, host: c.example}"),
 		"a querier's host":  edited(t, file, "{id: res, host: a.example}", "{id: res, host: c.example}"),
 		"proofs":            file + "proofs: manual\n",
-	} {
+	}, "proofs") {
 		t.Run(name, func(t *testing.T) {
 			c, invited := idleCoordinator(t, file)
 			b := newParty(t, other)

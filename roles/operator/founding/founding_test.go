@@ -17,6 +17,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/operator/provision"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
@@ -86,6 +87,7 @@ func TestEachMachineKeepsOnlyItsOwnKeys(t *testing.T) {
 }
 
 func TestInterruptedCommandsResumeWithTheSameKeysAndTokens(t *testing.T) {
+	level.SkipIfQuick(t)
 	s := startStudy(t)
 	must.Is(t, s.b.enroll(t, s.tokens["b.example"]).expect(t, "waiting for res").interrupt(), context.Canceled)
 	keys := secretsOf(t, s.b.home)
@@ -97,6 +99,7 @@ func TestInterruptedCommandsResumeWithTheSameKeysAndTokens(t *testing.T) {
 }
 
 func TestWithoutYesNothingStartsAndTheSameFingerprintReturns(t *testing.T) {
+	level.SkipIfQuick(t)
 	s := startStudy(t)
 	first := []*command{s.b.enroll(t, s.tokens["b.example"]), s.res.enroll(t, s.tokens["res"]), s.coordinator}
 	want := s.coordinator.fingerprint(t)
@@ -111,6 +114,7 @@ func TestWithoutYesNothingStartsAndTheSameFingerprintReturns(t *testing.T) {
 }
 
 func TestACrashWhileFilesAreWrittenIsRepaired(t *testing.T) {
+	level.SkipIfQuick(t)
 	s := startStudy(t)
 	must.Is(t, s.b.enroll(t, s.tokens["b.example"]).expect(t, waitingFor).interrupt(), context.Canceled)
 	testkit.Write(t, filepath.Join(s.b.dir(), draftDir, "v1", provision.NodeFile), "left by a crash after yes")
@@ -121,6 +125,7 @@ func TestACrashWhileFilesAreWrittenIsRepaired(t *testing.T) {
 }
 
 func TestEnrolAfterSuccessNeedsNoCoordinator(t *testing.T) {
+	level.SkipIfQuick(t)
 	s := startStudy(t)
 	s.finish(t)
 	for p, machine := range map[*party]string{s.b: "b.example", s.res: "res"} {
@@ -132,6 +137,7 @@ func TestEnrolAfterSuccessNeedsNoCoordinator(t *testing.T) {
 }
 
 func TestEnrolOverwritesNoOtherCluster(t *testing.T) {
+	level.SkipIfQuick(t)
 	first := startStudy(t)
 	first.finish(t)
 	second := startStudy(t)
@@ -144,6 +150,7 @@ func TestEnrolOverwritesNoOtherCluster(t *testing.T) {
 }
 
 func TestEnrolNamesAnUnreachableCoordinatorAndRetries(t *testing.T) {
+	level.SkipIfQuick(t)
 	s := startStudy(t)
 	must.Is(t, s.coordinator.interrupt(), context.Canceled)
 	b := s.b.enroll(t, s.tokens["b.example"]).expect(t, "the coordinator at "+s.tokens["res"].Issuer+" cannot be reached")
@@ -151,6 +158,7 @@ func TestEnrolNamesAnUnreachableCoordinatorAndRetries(t *testing.T) {
 }
 
 func TestOnlyAnUnusedTokenExpires(t *testing.T) {
+	level.SkipIfQuick(t)
 	s := startStudy(t)
 	must.Is(t, s.b.enroll(t, s.tokens["b.example"]).expect(t, waitingFor).interrupt(), context.Canceled)
 	s.a.now = noon.Add(tokenLife - time.Second)
@@ -246,6 +254,7 @@ func TestTheRegistrarRefusesWhatAMachineMayNotSend(t *testing.T) {
 }
 
 func TestACopyThatDiffersLeavesTheTokenUnused(t *testing.T) {
+	level.SkipIfQuick(t)
 	s := startStudy(t)
 	other := newParty(t, edited(t, s.b.file, "officers: 2}", "officers: 1}"))
 	other.enroll(t, s.tokens["b.example"]).mustRefuse(t, cli.Usage, "differs from the coordinator's")
@@ -254,6 +263,7 @@ func TestACopyThatDiffersLeavesTheTokenUnused(t *testing.T) {
 }
 
 func TestAnEditedFileLeavesOutAMachineThatNeverComes(t *testing.T) {
+	level.SkipIfQuick(t)
 	s := startStudy(t)
 	waiting := s.b.enroll(t, s.tokens["b.example"]).expect(t, waitingFor)
 	keys := secretsOf(t, s.b.home)
@@ -268,6 +278,7 @@ func TestAnEditedFileLeavesOutAMachineThatNeverComes(t *testing.T) {
 }
 
 func TestAnObjectionAfterGenesisNeedsNewFolders(t *testing.T) {
+	level.SkipIfQuick(t)
 	s := startStudy(t)
 	b, res := s.b.enroll(t, s.tokens["b.example"]), s.res.enroll(t, s.tokens["res"])
 	for _, c := range []*command{b, res, s.coordinator} {
@@ -299,6 +310,7 @@ func TestEnrolTriesItsListenersBeforeItMakesKeys(t *testing.T) {
 }
 
 func TestAGatewayDatesItsOwnFilesByGenesis(t *testing.T) {
+	level.SkipIfQuick(t)
 	s := startStudy(t)
 	const patients = "patients: [b1, b2, b3]"
 	s.b.file = edited(t, s.b.file, patients, patients+`, patches: [
@@ -331,6 +343,7 @@ func TestAGatewayDatesItsOwnFilesByGenesis(t *testing.T) {
 }
 
 func TestOnlyAMachineWithAVerifierOrServerRefusesAnOldGenesis(t *testing.T) {
+	level.SkipIfQuick(t)
 	s := startStudy(t)
 	for _, c := range []*command{s.b.enroll(t, s.tokens["b.example"]), s.res.enroll(t, s.tokens["res"])} {
 		must.Is(t, c.expect(t, "Type yes").interrupt(), context.Canceled)
@@ -342,6 +355,7 @@ func TestOnlyAMachineWithAVerifierOrServerRefusesAnOldGenesis(t *testing.T) {
 }
 
 func TestACorrectedFileLeavesNoFalseKey(t *testing.T) {
+	level.SkipIfQuick(t)
 	file := studyFile(t)
 	wrong := edited(t, edited(t, file, "{id: dpo-b, host: b.example}", "{id: dpo-b}"), "{id: res}", "{id: res, host: a.example}")
 	s := &study{a: newParty(t, wrong), b: newParty(t, file), res: newParty(t, file)}
@@ -356,6 +370,7 @@ func TestACorrectedFileLeavesNoFalseKey(t *testing.T) {
 }
 
 func TestOnlyALoneGatewayWithFilesIsAStudys(t *testing.T) {
+	level.SkipIfQuick(t)
 	const files = ", patches: [{id: f1, patient: b1, source: {kind: rr, file: plain.txt, start: 2019-03-14T09:00:00Z}}]"
 	for patches, isStudy := range map[string]bool{files: true, "": false, ", patches: [{id: f1, patient: b1, source: {kind: synth, live: true}}]": false} {
 		file := edited(t, studyFile(t), "gw-b, host: b.example, patients: [b1, b2, b3]", "gw-b, host: c.example, patients: [b1, b2, b3]"+patches)

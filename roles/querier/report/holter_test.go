@@ -12,6 +12,7 @@ import (
 	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/days"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/trends"
 )
@@ -27,6 +28,7 @@ func holterOf(name string) report.Holter {
 
 // TestEveryStripIsShown checks that strips are ordered by urgency and that each event links to its own.
 func TestEveryStripIsShown(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, name := range slices.Concat(trends.Cases, trends.AtrialCases) {
 		h := holterOf(name)
 		p := h.Page("p")

@@ -14,6 +14,7 @@ import (
 
 	"statnet/internal/cli"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
@@ -99,6 +100,7 @@ func takeNumber(t *testing.T, file string, all []savedNumber, f Figure) []savedN
 }
 
 func TestSavedFilesHaveThePagesFiguresAndTime(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, spec := range everySum() {
 		for _, whom := range []string{"cohort", "patient", "irregular patient"} {
 			t.Run(fmt.Sprintf("%s %s of a %s", spec.Statistic, spec.Params(), whom), func(t *testing.T) {
@@ -214,6 +216,7 @@ func TestEachHourOfALongSeriesHasItsOwnRow(t *testing.T) {
 }
 
 func TestAResultWithoutAValueGivesTheTerminalsReason(t *testing.T) {
+	level.SkipIfQuick(t)
 	regular, outliers, rejected := queriertest.OneHour(800), queriertest.OneHour(800), stat.Totals{REJ: 900, OBS: 3600}
 	outliers.Accept(400, 0)
 	outliers.Accept(1600, 0)

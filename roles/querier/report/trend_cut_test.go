@@ -9,6 +9,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/days"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -29,6 +30,7 @@ func formatsOf(t *testing.T, from time.Time, all ...stat.PatientTrend) map[strin
 }
 
 func TestEveryFormatNamesTheCutOfATrend(t *testing.T) {
+	level.SkipIfQuick(t)
 	from := time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
 	const said = "the result leaves out 22 Nov 23:58 to 23 Nov 00:00 UTC"
 	for _, cut := range [][]stat.Period{nil, {{From: from.Add(-2 * time.Minute), To: from}}} {
