@@ -13,6 +13,7 @@ import (
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 )
 
 // TestRefusalComputesNothing checks that a query which the gateway's own cluster.yaml forbids is
@@ -66,6 +67,7 @@ func TestDeclines(t *testing.T) {
 // TestAnAnswerThatCannotBeKept checks that an answer which cannot be stored is neither sent nor
 // replaced by a refusal.
 func TestAnAnswerThatCannotBeKept(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, spoil := range map[string]func(*gatewayUnderTest){
 		"earlier answers cannot be read": func(w *gatewayUnderTest) { w.Store.Close() },
 		"it cannot be stored": func(w *gatewayUnderTest) {
@@ -200,6 +202,7 @@ func TestTheStricterLimitCounts(t *testing.T) {
 // TestWindowOfALivePatchIsAwaited checks that an answer uses only closed epochs. The gateway
 // waits for one that closes within seconds, and otherwise declines.
 func TestWindowOfALivePatchIsAwaited(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		after time.Duration // until the patch passes the window's end
 		want  record.AnswerOutcome

@@ -41,6 +41,7 @@ func TestARestoreHasTheAssignmentsOfTheLastDeposit(t *testing.T) {
 }
 
 func TestAChangedAssignmentIsDepositedAtOnce(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		ctx, cancel := context.WithCancel(w.t.Context())
 		defer cancel()

@@ -9,12 +9,14 @@ import (
 	"statnet/chain/record"
 	"statnet/store"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // TestAPatientWhoNeverHadABeatIsInNoSample checks that she costs the gateway's other patient no epoch:
 // verifiers refuse the whole SAMPLE if one of its chains begins with a beatless commitment.
 func TestAPatientWhoNeverHadABeatIsInNoSample(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, cause := range causes {
 		t.Run(cause, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

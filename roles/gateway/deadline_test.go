@@ -7,11 +7,13 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/test/level"
 )
 
 // TestAWrongClockStillAnswers covers clock errors within the ten minutes that tickets tolerate.
 // A fast clock does not shorten the time to answer, and a slow one follows ledger time.
 func TestAWrongClockStillAnswers(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, off := range []time.Duration{-24 * time.Hour, -2 * time.Minute, 0, 30 * time.Second, 70 * time.Second, 5 * time.Minute} {
 		t.Run(off.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

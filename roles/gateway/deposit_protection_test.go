@@ -28,6 +28,7 @@ func (g *Gateway) endFile() {
 }
 
 func TestTheEndOfAnImportIsDepositedAtOnce(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		w.deposit(g)
 		must.Equal(w.t, g.depositor.areChangesDue(), false)
@@ -42,6 +43,7 @@ func TestTheEndOfAnImportIsDepositedAtOnce(t *testing.T) {
 }
 
 func TestTheFirstSampleWaitsForTheFirstDump(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		must.OK(w.t, depositState{Made: map[uint64]uint64{}}.save(g.Store))
 		w.useSpareDisk(g)
@@ -59,6 +61,7 @@ func TestTheFirstSampleWaitsForTheFirstDump(t *testing.T) {
 }
 
 func TestAGatewayReportsWhyItsRecordingsHaveNoCopy(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		check := func() wire.ProtectionState {
 			ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)

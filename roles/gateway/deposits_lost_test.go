@@ -77,10 +77,10 @@ func (w *cardWard) requireBeats(g *simGateway, patient string, want int) {
 
 // The manual's cure for a damaged store is a restore, so damage must not reach the deposits.
 func TestADamagedStoreDoesNotReplaceGoodDeposits(t *testing.T) {
-	for name, c := range map[string]struct {
+	for name, c := range level.Cases(t, map[string]struct {
 		kind      string
 		isWeekOld bool
-	}{"control": {"beats", false}, "the next deposit": {"closed", false}, "the weekly dump": {"beats", true}} {
+	}{"control": {"beats", false}, "the next deposit": {"closed", false}, "the weekly dump": {"beats", true}}, "the next deposit") {
 		t.Run(name, func(t *testing.T) {
 			onCardWard(t, func(w *cardWard, g *simGateway) {
 				patient := g.assignedIDs()[0]

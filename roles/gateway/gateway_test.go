@@ -22,6 +22,7 @@ import (
 	"statnet/roles/node"
 	"statnet/roles/operator/provision"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
@@ -191,6 +192,7 @@ func openNode(t *testing.T, log *slog.Logger) *node.Node {
 // TestOpen checks that a gateway holds its files until it is closed, and holds none if opening
 // fails.
 func TestOpen(t *testing.T) {
+	level.SkipIfQuick(t)
 	logs := &testkit.Log{}
 	n := openNode(t, logs.Logger())
 	g, err := Open(n)

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 
 	"statnet/chain/record"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -21,6 +22,7 @@ func (c importingCollector) Importing(patient string) bool { return patient == c
 // TestDeclineWhileImporting checks the reason that a gateway without proofs gives for a window that
 // is not closed in time. Only the import of a patient who is awaited counts.
 func TestDeclineWhileImporting(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		importing string
 		want      record.AnswerOutcome
@@ -43,6 +45,7 @@ func TestDeclineWhileImporting(t *testing.T) {
 // TestDeclineBeforeTheFirstCommitment checks the reason that a gateway with proofs gives while
 // nothing of the window is accepted.
 func TestDeclineBeforeTheFirstCommitment(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		empty     bool
 		importing string

@@ -14,6 +14,7 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -82,6 +83,7 @@ func TestNobodyWaitsForAKeyBeyondHisTime(t *testing.T) {
 // TestNewEpochRetiresThePool checks that encryptions precomputed under an old key are not used,
 // and that a query which names the old key is still answered.
 func TestNewEpochRetiresThePool(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newKeyWorld(t)
 	first, second := w.keygen(), w.keygen()
 	ring := NewKeys(w.he, w.l.Cluster, w.node.Fetch)

@@ -85,6 +85,7 @@ func syntheticEntry(patient string, seed uint64) config.Patch {
 }
 
 func TestAStockPatchIsReportedAsFreeOrLent(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		free := health.PatchState{Patient: "strap-1", Patch: "strap-1", Number: 1, State: "waiting: the policy does not give its patient to this gateway"}
 		must.Equal(t, g.reported("strap-1"), free)
@@ -140,6 +141,7 @@ func TestALoanDoesNotBeginAfterItsReport(t *testing.T) {
 // TestPatchesChangeHandsInOnePolicy exchanges two patches at the instant at which the gateway gets the policy, so the radio, the
 // detector and the buffer all hold beats of the former wearers. node.yaml is reloaded at the same time.
 func TestPatchesChangeHandsInOnePolicy(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		w.fit(anna, berta)
 		g.expectRecorded(anna, berta)
@@ -212,6 +214,7 @@ func TestAPatientsOwnEntryWins(t *testing.T) {
 }
 
 func TestAPatientWhoseNameIsALabelStaysAPatient(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		w.at["strap-1"] = "gw-1"
 		w.fit(anna)
@@ -423,6 +426,7 @@ func TestAStaleCopySkipsTheLoansThatItMissed(t *testing.T) {
 
 // TestAnOfflineRestartRecordsTheReportedWearer cuts the power at the instant at which a loan is confirmed.
 func TestAnOfflineRestartRecordsTheReportedWearer(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		w.fit(anna)
 		w.wear(1, "")
@@ -445,6 +449,7 @@ func TestAnOfflineRestartRecordsTheReportedWearer(t *testing.T) {
 
 // TestAStartRaisesNoFalseAlarm has a store of an earlier release, which has never noted that it caught up.
 func TestAStartRaisesNoFalseAlarm(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		w.fit(anna)
 		must.OK(t, g.Store.SetCaughtUp(0))

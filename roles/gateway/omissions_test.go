@@ -12,6 +12,7 @@ import (
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -46,6 +47,7 @@ func TestUncommittedEpochsAreStated(t *testing.T) {
 }
 
 func TestAnUnwornPatchIsNoOmission(t *testing.T) {
+	level.SkipIfQuick(t)
 	onAWard(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.passTo(t, 6)
 		must.Equal(t, w.expectOmissions(t, firstEpoch+3).Outcome, record.DeclinedNoData)
@@ -79,6 +81,7 @@ func (w *gatewayUnderTest) loseDisk(t *testing.T) {
 // TestALostDiskIsStated covers a former patient, a present one who is recorded again, and one who is
 // admitted afterwards. The decision holds after a restart.
 func TestALostDiskIsStated(t *testing.T) {
+	level.SkipIfQuick(t)
 	onAWard(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.ledger.change(func() {
 			if l := w.ledger.l; !l.State.Proofs() { // with proofs the SAMPLEs show the earlier store
@@ -116,6 +119,7 @@ func TestABacklogHidesNoLostDisk(t *testing.T) {
 
 // TestWhatShowsALostDiskWithoutProofs starts a new store that has imported epoch 2 of one patient.
 func TestWhatShowsALostDiskWithoutProofs(t *testing.T) {
+	level.SkipIfQuick(t)
 	summing := func(gateways ...string) func(*fsmtest.Ledger) {
 		return func(l *fsmtest.Ledger) {
 			id := l.Ask(l.QueryRecord())

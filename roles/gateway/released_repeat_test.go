@@ -9,6 +9,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/released"
 	"statnet/test/testkit"
@@ -17,6 +18,7 @@ import (
 // TestAReleasedCountOfPatientsCanBeRepeated compares the digests that a gateway of 2e14dd07 stored for
 // a result of the statistic patients with those of a repeat, which it would decline if they differed.
 func TestAReleasedCountOfPatientsCanBeRepeated(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := filepath.Join(released.Unpack(t, "../../testdata/released-2e14dd07.tar.gz"), "study/cluster")
 	var printed struct {
 		ID     string `json:"query_id"`

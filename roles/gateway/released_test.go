@@ -17,6 +17,7 @@ import (
 	"statnet/roles/node/backup"
 	"statnet/roles/node/numbered"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/released"
 	"statnet/test/testkit"
@@ -98,6 +99,7 @@ func restoreReleasedGateway(t *testing.T, commit, patient string) {
 // TestReleasedAssignmentsFollowTheirRevisions reads the assignments of 4ae13a3c. Its gateway got patch 8 after the backup
 // file was written, so the last deposit has the newer list, which is that of the former card.
 func TestReleasedAssignmentsFollowTheirRevisions(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := released.Unpack(t, "../../testdata/released-4ae13a3c-no-proofs.tar.gz")
 	card, err := config.ReadNode(filepath.Join(dir, "cluster/gw-1/node.yaml"))
 	must.OK(t, err)
@@ -124,6 +126,7 @@ func TestReleasedAssignmentsFollowTheirRevisions(t *testing.T) {
 // TestAReleasedCardResumesItsLoan opens the card of a gateway of 4ae13a3c, whose ward's status said "p-0002 has patch 7,
 // patch 8 is free". Its store shows that the policy was current, so the loan would begin without the verifiers.
 func TestAReleasedCardResumesItsLoan(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := filepath.Join(released.Unpack(t, "../../testdata/released-4ae13a3c-no-proofs.tar.gz"), "cluster/gw-1")
 	card, err := config.ReadNode(filepath.Join(dir, "node.yaml"))
 	must.OK(t, err)

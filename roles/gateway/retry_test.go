@@ -16,11 +16,13 @@ import (
 	"statnet/config"
 	"statnet/crypto/he"
 	"statnet/roles/node"
+	"statnet/test/level"
 )
 
 // TestAShortFaultIsNoRefusal checks that temporary errors are retried until the deadline,
 // because a signed refusal is final.
 func TestAShortFaultIsNoRefusal(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name string
 		err  error

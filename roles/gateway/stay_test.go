@@ -28,6 +28,7 @@ func (w *gatewayUnderTest) recordOpen(t *testing.T, epoch int64, id string) {
 
 // TestTheFormerGatewayFinishesAStay moves a patient while the gateway is off, with her last epoch open.
 func TestTheFormerGatewayFinishesAStay(t *testing.T) {
+	level.SkipIfQuick(t)
 	onAWard(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.record(t, firstEpoch+3, 1, "p-0002")
 		w.skipTo(4)
@@ -58,6 +59,7 @@ func (w *gatewayUnderTest) twoStays(t *testing.T) {
 // TestEachStayHasItsOwnChain checks that nothing is committed or summed between two stays, that the second
 // starts from the zero state with a recorded epoch, and that the patient is charged once.
 func TestEachStayHasItsOwnChain(t *testing.T) {
+	level.SkipIfQuick(t)
 	onAWard(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.twoStays(t)
 		w.expectBeats(t, firstEpoch, w.beats(t, "p-0001", 0, 3)+w.beats(t, "p-0002", 0, 4)+w.beats(t, "p-0002", 7, 10))
@@ -120,6 +122,7 @@ func TestATrendCoversOnlyTheSegments(t *testing.T) {
 
 // TestAResetLeavesEarlierStaysAlone removes the head of the second stay from the store.
 func TestAResetLeavesEarlierStaysAlone(t *testing.T) {
+	level.SkipIfQuick(t)
 	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.passTo(t, 3)
 		w.twoStays(t)

@@ -173,6 +173,7 @@ func (h *hospital) backUp() (restore func()) {
 }
 
 func TestAStudyMovesAnOldFileOnceAndHidesItsDate(t *testing.T) {
+	level.SkipIfQuick(t)
 	inEveryHospital(t, func(t *testing.T, h *hospital) {
 		h.sources["p-0002"] = config.Source{Kind: config.SourceRR, File: h.sources["p-0002"].File}
 		recent := h.now().Add(-48 * time.Hour).Truncate(time.Hour).UTC()

@@ -212,6 +212,7 @@ func TestPatientsCountsAPause(t *testing.T) {
 }
 
 func TestPatientsCoversCommitmentsOfTheSecondSystem(t *testing.T) {
+	level.SkipIfQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := studyOf(t, studyMode{proofs: true, individual: true}, 7, 4, mixedRecordings())
 		s.commitAll(t)

@@ -204,6 +204,7 @@ func (s study) releaseWithout(t *testing.T, lacks ...record.Pseudonym) {
 
 // Releases up to 0.11 counted a patient without an analysable epoch, and a part of a file.
 func TestAResultOfAnEarlierReleaseRepeats(t *testing.T) {
+	level.SkipIfQuick(t)
 	unanalysable := recordingOf(bigeminy)
 	unanalysable.State = []byte(imported)
 	for _, hers := range []store.PatientBatch{unanalysable, fileAt(firstHour+22, 3, imported)} {
@@ -218,6 +219,7 @@ func TestAResultOfAnEarlierReleaseRepeats(t *testing.T) {
 }
 
 func TestALateFileStopsNoRepeat(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, from := range []int64{firstHour + 22, firstHour + 24} { // it is cut, or outside
 		synctest.Test(t, func(t *testing.T) {
 			s := studyWith(t, studyMode{}, store.PatientBatch{})
@@ -262,6 +264,7 @@ func TestAGatewayMissesAReplacedFileInAnotherWindow(t *testing.T) {
 }
 
 func TestAFileCountsAfterItsSumsAreThinnedOut(t *testing.T) {
+	level.SkipIfQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := studyWith(t, studyMode{}, fileAt(firstEpoch, 2, imported))
 		must.Equal(t, s.answerHours(t, pooledMean, 0, 2).Patients(), 11)

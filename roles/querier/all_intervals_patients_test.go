@@ -147,6 +147,7 @@ func TestAnAuditedResultSaysThatItOmitsPureBigeminy(t *testing.T) {
 }
 
 func TestAnAuditedResultSaysThatItOmitsAStayInPureBigeminy(t *testing.T) {
+	level.SkipIfQuick(t)
 	_, _, q := playedCluster(t, grantsRMSSD)
 	a, err := q.Run(t.Context(), varianceOfLastHour(q))
 	must.OK(t, err)

@@ -52,6 +52,7 @@ func TestAllIntervalsAddOneMemberToTheJSON(t *testing.T) {
 }
 
 func TestEachPlanDecidesOnAllIntervalsAgain(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, _, q := playedCluster(t, grantsRMSSD)
 	a, err := q.Run(t.Context(), varianceOfLastHour(q))
 	must.OK(t, err)
@@ -165,6 +166,7 @@ func TestHiddenSumsOfAllIntervalsKeepTheKey(t *testing.T) {
 // TestAPatientInPureBigeminyCountsAmongThePatients checks that the recorded time is divided among all
 // patients whom it includes, although the sums count only those with accepted beats.
 func TestAPatientInPureBigeminyCountsAmongThePatients(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, _, q := playedCluster(t, grantsRMSSD)
 	q.Ledger = w.Follower(t)
 	a, err := q.Run(t.Context(), varianceOfLastHour(q))

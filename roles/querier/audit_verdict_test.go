@@ -50,6 +50,7 @@ func askedVariance(t *testing.T, w *provenCluster, q *Querier, withProofs bool) 
 var withProofsAndKey = Request{WithBlobs: true, WithKey: true}
 
 func TestEachStepOfAVerdictLeadsToAConfirmedReceipt(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, q := newProvenCluster(t)
 	a, _, report := askedVariance(t, w, q, false)
 	step := fmt.Sprintf("`statnet report %x --receipt FILE --with-key`", a.Query.ID[:8])

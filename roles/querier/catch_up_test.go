@@ -60,6 +60,7 @@ func TestAQueryOnAnOldCopyKeepsItsTimeout(t *testing.T) {
 }
 
 func TestADryRunWaitsForAnOldCopy(t *testing.T) {
+	level.SkipIfQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		_, q := behindBy(t, 24*time.Hour)
 		f, err := q.DryRun(t.Context(), lastHour(q), false)

@@ -11,10 +11,12 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/querier/explain"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestARefusalNamesAWrongClockOfThisComputer(t *testing.T) {
+	level.SkipIfQuick(t)
 	const ten = 10 * time.Minute
 	for _, tt := range []struct {
 		name  string

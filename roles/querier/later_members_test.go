@@ -8,6 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
@@ -38,6 +39,7 @@ func TestOnlyPresentMembersWhoJoinedAfterTheWindowAreCounted(t *testing.T) {
 }
 
 func TestAResultNotesTheMembersWhoJoinedLater(t *testing.T) {
+	level.SkipIfQuick(t)
 	l := fsmtest.New(t, fsmtest.Options{})
 	world, ward := fsmtest.NewReal(l), queriertest.TreatAll(l)
 	from, to := WindowEndingNow(time.Hour, time.UnixMilli(int64(ward.NowMS)))

@@ -16,12 +16,14 @@ import (
 	"statnet/roles/querier/failure"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // TestWhatStopsAQuery checks the errors of a query that stalls, and the advice on fetching its
 // result later.
 func TestWhatStopsAQuery(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name   string
 		change func(w *fakeCluster, q *Querier)
@@ -95,6 +97,7 @@ func TestInterrupted(t *testing.T) {
 
 // TestQueryThatMayStillCome covers a query that is stored locally but that no verifier has yet.
 func TestQueryThatMayStillCome(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		away int
 		want string

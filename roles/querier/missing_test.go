@@ -130,6 +130,7 @@ func TestEveryReasonHasWords(t *testing.T) {
 }
 
 func TestAnUnwornPatchIsNotMissing(t *testing.T) {
+	level.SkipIfQuick(t)
 	l := fsmtest.Keyed(t, fsmtest.Options{})
 	queriertest.TreatAll(l)
 	l.Worn = allWornBut("p-0005", "p-0006")
@@ -148,6 +149,7 @@ func TestAnUnwornPatchIsNotMissing(t *testing.T) {
 
 // TestARetryKeepsTheReasonsOfItsFirstAttempt has five gateways, of which the patients of gw-3 wear no patch.
 func TestARetryKeepsTheReasonsOfItsFirstAttempt(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, silent := range []bool{false, true} {
 		l := fsmtest.Keyed(t, fsmtest.Options{Gateways: 5})
 		l.Worn = allWornBut("p-0005", "p-0006")
@@ -185,6 +187,7 @@ func TestSuppressedTimeMakesAResultPartial(t *testing.T) {
 // TestTimeOutsideAStayIsNotMissing discharges two patients in the middle of the window. dr-a keeps her right
 // to p-0001 only.
 func TestTimeOutsideAStayIsNotMissing(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := queriertest.TreatAll(fsmtest.Keyed(t, fsmtest.Options{}))
 	w.Cut(25 * 60_000)
 	queriertest.DischargeAndKeep(w, "p-0001", 24*time.Hour)

@@ -301,6 +301,7 @@ func TestAQueryThatWasTalliedWithoutAResultPrintsItsRepeat(t *testing.T) {
 }
 
 func TestPatientsWithErasedTimeIsPartial(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := newResearch(t, fsmtest.Options{}, researchRule)
 	r.CatchUp(t, r.q.Ledger)
 	ask := r.request(stat.Patients, "study", 1)
@@ -377,6 +378,7 @@ func TestPatientsNamesTheGatewayThatItAwaits(t *testing.T) {
 }
 
 func TestOldProofKeysNameTheCeremony(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := newResearch(t, fsmtest.Options{Proofs: true, ProofSystem: record.ProofRhythm}, researchRule)
 	r.refuses(t, r.request(stat.Patients, "study", 1), "next:  ask an operator to run: statnet ceremony run DIR")
 }
@@ -474,6 +476,7 @@ func TestPatientsIsNotRepeatedForALaterWindow(t *testing.T) {
 }
 
 func TestADryRunOfPatientsPromisesNoResultWithoutCommitments(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := newResearch(t, fsmtest.Options{Proofs: true}, researchRule)
 	r.HoldBatches()
 	ask := r.request(stat.Patients, "study", 1)
@@ -491,6 +494,7 @@ func TestADryRunOfPatientsPromisesNoResultWithoutCommitments(t *testing.T) {
 
 // p-0012 has left the cohort after the window, and p-0001 is a present member without data.
 func TestAFormerMemberDoesNotStandInForAPresentOne(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := newResearch(t, fsmtest.Options{}, researchRule)
 	ask := r.request(stat.Patients, "study", 1)
 	r.Change(func(l *fsmtest.Ledger) {

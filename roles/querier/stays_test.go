@@ -93,6 +93,7 @@ func TestWhySDNNIsWithheldWithoutAMove(t *testing.T) {
 // TestNamingAFormerPatient discharges three patients at 11:35, and readmits p-0002 at once for another doctor.
 // It is now 14:35.
 func TestNamingAFormerPatient(t *testing.T) {
+	level.SkipIfQuick(t)
 	stays := queriertest.TreatAll(fsmtest.Keyed(t, fsmtest.Options{Gateways: 4}))
 	stays.Cut(25 * 60_000)
 	queriertest.DischargeAndKeep(stays, "p-0001", 24*time.Hour)

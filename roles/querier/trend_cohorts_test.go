@@ -6,11 +6,13 @@ import (
 	"statnet/config"
 	"statnet/roles/querier/report"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
 
 func TestATrendHasThePatientsCohortsOfItsWindow(t *testing.T) {
+	level.SkipIfQuick(t)
 	m, q := newTrends(t, false)
 	m.Change(func(l *fsmtest.Ledger) {
 		w := queriertest.TreatAll(l)

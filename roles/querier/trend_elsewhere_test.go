@@ -49,6 +49,7 @@ func TestAQueryWithoutAnswersNamesAStayBeforeTheUpgrade(t *testing.T) {
 }
 
 func TestATrendSaysWhereEarlierDataIs(t *testing.T) {
+	level.SkipIfQuick(t)
 	_, q := movedBeforeTheUpgrade(t)
 	a, err := q.Run(t.Context(), trendAsk(q, "p-0001", "p-0004"))
 	must.OK(t, err)

@@ -8,6 +8,7 @@ import (
 	"statnet/roles/node"
 	"statnet/roles/querier/report"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -42,6 +43,7 @@ func TestAFileEndsOnlyATrendThatAgrees(t *testing.T) {
 }
 
 func TestAQuerierReadsTheEndsOfFiles(t *testing.T) {
+	level.SkipIfQuick(t)
 	m, q := newTrends(t, false)
 	must.OK(t, node.FileEnds{"p-0004": {Gateway: "gw-2", End: q.Now().Add(-2 * time.Hour)}}.Write(q.Dir))
 	a, err := q.Run(t.Context(), trendAsk(q, "p-0003", "p-0004"))

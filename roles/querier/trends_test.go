@@ -172,6 +172,7 @@ func TestTrendRefusalNamesTheMissingRight(t *testing.T) {
 
 // TestATrendNamesThePatientsWhomItLeavesOut also plans each query that the result recommends.
 func TestATrendNamesThePatientsWhomItLeavesOut(t *testing.T) {
+	level.SkipIfQuick(t)
 	m, q := newTrends(t, false)
 	policy, _, _ := strings.Cut(queriertest.TrendPolicy, "policy:")
 	policy += "policy:\n"

@@ -29,6 +29,7 @@ func uncommitted(from, to uint64) record.Omission {
 }
 
 func TestAResultTellsUnprovableTimeFromADelay(t *testing.T) {
+	level.SkipIfQuick(t)
 	for beforeEnd, isUnprovable := range map[uint64]bool{0: false, 300: true} {
 		l := committedUntil1105(t)
 		rec := l.QueryRecord()

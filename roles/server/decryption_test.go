@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -18,8 +17,8 @@ import (
 // TestServersOpenWhatATallyAccepts checks that each server that the TALLY names makes one share,
 // and that the querier decrypts the sum of all answers.
 func TestServersOpenWhatATallyAccepts(t *testing.T) {
-	for _, proofs := range []bool{false, true} {
-		t.Run(fmt.Sprintf("proofs: %t", proofs), func(t *testing.T) {
+	for name, proofs := range level.Cases(t, map[string]bool{"proofs: false": false, "proofs: true": true}, "proofs: true") {
+		t.Run(name, func(t *testing.T) {
 			n := batchCiphertexts + 3 // gateways, more than are checked together
 			q := newRoom(t, fsmtest.Options{Proofs: proofs, Gateways: n, Patients: 1}).ask(t)
 			all := q.workers()

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -30,6 +31,7 @@ func asked(t testing.TB, w *serverUnderTest, changes ...func(*record.Query)) (id
 // TestAServerFindsQueries checks that a server that starts in any phase of a query finds it in
 // the ledger, and fetches its key from the verifiers.
 func TestAServerFindsQueries(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name    string
 		tallied bool // before it is started

@@ -14,6 +14,7 @@ import (
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/wire"
 )
@@ -91,6 +92,7 @@ func (p *proves) ProveKeySwitch(_ context.Context, _ record.Hash, st zk.KeySwitc
 // TestNoSubKeyThatNoVerifierHas checks that a sub-key is not logged unless the verifiers have
 // stored it.
 func TestNoSubKeyThatNoVerifierHas(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newServerGroup(t, fsmtest.Options{})
 	w.Fail(errors.New("disk full"), "PutBlob")
 	w.makeKey(t, 12)

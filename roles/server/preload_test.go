@@ -11,6 +11,7 @@ import (
 	"statnet/crypto/zk"
 	"statnet/roles/node"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
@@ -25,6 +26,7 @@ func (load keyLoader) VerifyBatch(ctx context.Context, manifest record.Hash, _ [
 }
 
 func TestProofKeysAreLoadedOnceBeforeAnyQuery(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name   string
 		proofs bool
@@ -56,6 +58,7 @@ func TestProofKeysAreLoadedOnceBeforeAnyQuery(t *testing.T) {
 }
 
 func TestSlowPreloadingDoesNotBlockKeyGeneration(t *testing.T) {
+	level.SkipIfQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		w := newServerGroup(t, fsmtest.Options{Proofs: true})
 		for _, s := range w.servers {

@@ -12,6 +12,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 )
 
 // living is a world whose ledger others wait for.
@@ -82,6 +83,7 @@ func TestRun(t *testing.T) {
 
 // TestCloseReleasesEverything covers failures on the way.
 func TestCloseReleasesEverything(t *testing.T) {
+	level.SkipIfQuick(t)
 	q := newRoom(t, fsmtest.Options{}).ask(t)
 	q.tally(t, nil, 1, 2)
 	s, o := q.servers[0], q.workers()[0]

@@ -117,6 +117,7 @@ func (all fourPools) takeTurns(t *testing.T) {
 // TestOneGatewayCannotStopAllBatches has gw-1 show one first SAMPLE to two verifiers and another to
 // the other two. They are of different epochs, so they are no evidence against gw-1.
 func TestOneGatewayCannotStopAllBatches(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, split := range map[string]bool{"control": false, "two first SAMPLEs": true} {
 		withFourPools(t, name, fsmtest.Options{}, func(t *testing.T, all fourPools) {
 			l, last := all[0].l, all[0].l.LastEpoch()

@@ -156,6 +156,7 @@ func TestClusterWithAGatewayOfTwoAnswers(t *testing.T) {
 // TestClusterBlamesNoGatewayForWhoBringsItsAnswer checks that an answer relayed with altered
 // blobs is refused, and that the genuine one is accepted afterwards.
 func TestClusterBlamesNoGatewayForWhoBringsItsAnswer(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		id, sent := c.answered(nil)
 		changed := answers.Item{Leaf: sent[1].Leaf, Blobs: [][]byte{sent[0].Blobs[0]}}

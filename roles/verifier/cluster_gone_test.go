@@ -59,6 +59,7 @@ func TestClusterWaitsBrieflyForAGatewayThatIsGone(t *testing.T) {
 }
 
 func TestClusterEndsATrendWithoutAGatewayThatIsGone(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{Statistics: "course"}, func(t *testing.T, c *cluster) {
 		id := c.ask(func(q *record.Query) { c.l.ByName(fsmtest.Asking(q, stat.Trend, 0), "p-0001") })
 		disconnect(c.query(id).Asked[0], time.Hour, c.members...)
@@ -81,6 +82,7 @@ func TestAProposerAloneCannotCallASlowGatewayGone(t *testing.T) {
 }
 
 func TestClusterWaitsForASlowGatewayBesideOneThatIsGone(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(_ *testing.T, c *cluster) {
 		disconnect(gw3, time.Hour, c.members...)
 		id, sent := c.answered(nil)
@@ -109,6 +111,7 @@ func TestClusterWaitsForAGatewayThatReturns(t *testing.T) {
 
 // TestClusterKeepsTheAnswerOfAGatewayThatIsGone covers an answer that has arrived through a peer.
 func TestClusterKeepsTheAnswerOfAGatewayThatIsGone(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(_ *testing.T, c *cluster) {
 		disconnect(gw3, time.Hour, c.members...)
 		id, sent := c.answered(nil)

@@ -55,6 +55,7 @@ func TestClusterReplacesASilentServer(t *testing.T) {
 
 // TestClusterWaitsForASlowServer covers the case in which no other server can replace it.
 func TestClusterWaitsForASlowServer(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		c.deliver = func(server int, share answers.Item) {
 			c.open.Go(func() { // meanwhile it says that it can decrypt

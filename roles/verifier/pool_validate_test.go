@@ -207,6 +207,7 @@ func TestWithheldProofsHoldUpNobody(t *testing.T) {
 
 // A late proof is found however many others are missing, because the searches take turns.
 func TestMissingProofsTakeTurns(t *testing.T) {
+	level.SkipIfQuick(t)
 	b := newVerifierOf(t, fsmtest.Options{Proofs: true, MinCohort: 1, Patients: 1})
 	last := b.l.LastEpoch()
 	for e := last - poolRound; e < last; e++ {

@@ -13,6 +13,7 @@ import (
 	"statnet/config"
 	"statnet/ecg/synth"
 	"statnet/internal/cli"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -95,7 +96,7 @@ func TestUndatedRecordingsEndInOneEpoch(t *testing.T) {
 
 func TestOneRecordingIsRefusedForTwoPatients(t *testing.T) {
 	const dated = ", start: 2026-11-20T07:01:00Z"
-	for name, tt := range map[string]struct {
+	for name, tt := range level.Cases(t, map[string]struct {
 		prepare       func(*study) error
 		first, second string
 	}{
@@ -108,7 +109,7 @@ func TestOneRecordingIsRefusedForTwoPatients(t *testing.T) {
 		"init":              {(*study).prepareRemote, "rr.txt", "copy.txt" + dated},
 		"init, both dated":  {(*study).prepareRemote, "rr.txt" + dated, "copy.txt" + dated},
 		"init, file absent": {(*study).prepareRemote, "away.txt" + dated, "./away.txt" + dated},
-	} {
+	}, "up, with a copy") {
 		t.Run(name, func(t *testing.T) {
 			s := newStudy(t, "kind: rr, file: "+tt.first, "kind: rr, file: dated.csv"+dated, "kind: rr, file: "+tt.second)
 			testkit.Write(t, filepath.Join(s.dir, "copy.txt"), testkit.Read(t, s.dir, "rr.txt"))
@@ -146,6 +147,7 @@ func TestNoGrainMakesARecordingTooOldToProve(t *testing.T) {
 }
 
 func TestYearsThatNoGatewayStoresAreRefused(t *testing.T) {
+	level.SkipIfQuick(t)
 	for year, isRefused := range map[string]bool{"1924": true, "1969": true, "1970": false, "2128": false, "2150": true} {
 		s := newStudy(t, "kind: rr, file: rr.txt, start: "+year+"-12-31T08:00:00Z")
 		s.Ward.Proofs = config.CeremonyManual
@@ -199,6 +201,7 @@ func TestEveryUnusableRecordingIsNamedAtOnce(t *testing.T) {
 }
 
 func TestEachOfManyFilesStaysWithItsPatient(t *testing.T) {
+	level.SkipIfQuick(t)
 	const files = 12
 	var sources []string
 	for i := range files {
@@ -234,6 +237,7 @@ func TestBothRemediesForAnOldRecordingWork(t *testing.T) {
 }
 
 func TestTimeThatResultsWillLackIsNamed(t *testing.T) {
+	level.SkipIfQuick(t)
 	for start, want := range map[string]string{
 		"2026-11-13T12:33:00Z": "may lack the recording before 2026-11-13T13:02:00Z",
 		"2026-11-13T13:02:00Z": "",
@@ -281,6 +285,7 @@ func TestTheChecksumOfARecordCoversItsSignal(t *testing.T) {
 }
 
 func TestALeadThatComesOffIsNamed(t *testing.T) {
+	level.SkipIfQuick(t)
 	holter, err := os.ReadFile("../../../commands/ecg/testdata/files/lead_comes_off.ecg.gz")
 	must.OK(t, err)
 	s := newStudy(t, "kind: wfdb, file: holter.gz")

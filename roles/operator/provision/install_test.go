@@ -11,6 +11,7 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/zk"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -118,6 +119,7 @@ func TestAnInterruptedInstallationIsRepeated(t *testing.T) {
 
 // TestInstallProofsNamesTheKeysOwnSystem installs keys whose manifest has each version.
 func TestInstallProofsNamesTheKeysOwnSystem(t *testing.T) {
+	level.SkipIfQuick(t)
 	for i, system := range []string{zk.System1, zk.System2, zk.System3} {
 		w, keys := mustWrite(t, small), fakeKeys(t)
 		testkit.Write(t, filepath.Join(keys, manifestFile), strings.Replace(fakeManifest, `"version": 2`, fmt.Sprint(`"version": `, i+1), 1))

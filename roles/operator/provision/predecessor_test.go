@@ -17,6 +17,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/disk"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -24,6 +25,7 @@ import (
 // TestLedgerAfterAnother: a ledger without a quorum ends, and the next one names
 // its last checkpoint in its first record.
 func TestLedgerAfterAnother(t *testing.T) {
+	level.SkipIfQuick(t)
 	old := mustWrite(t, small)
 	v1 := old.Of(config.RoleVerifier)[0]
 	if _, err := LastCheckpoint(v1.File); !errors.Is(err, fs.ErrNotExist) {

@@ -17,6 +17,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/crypto/pki"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -186,6 +187,7 @@ func TestDirectoryMustBeEmpty(t *testing.T) {
 }
 
 func TestNothingIsLeftOfAWrongSpec(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name string
 		spec Spec

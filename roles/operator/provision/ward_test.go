@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"statnet/config"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/property"
 )
@@ -49,6 +50,7 @@ func aPatch(t *rapid.T, i int) string {
 // TestEveryValidWardIsWritten: what `config validate` accepts, `init --file` does, and the
 // gateway has the patches that the file gives it.
 func TestEveryValidWardIsWritten(t *testing.T) {
+	level.SkipIfQuick(t)
 	n := 0
 	dir := t.TempDir()
 	property.Check(t, func(t *rapid.T) {

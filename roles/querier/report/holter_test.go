@@ -50,6 +50,7 @@ func TestEveryStripIsShown(t *testing.T) {
 }
 
 func TestHolterFigures(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, wants := range map[string][]string{
 		"block":   {"Minimum rate 31", "Pauses over 3 s 1 longest: 4.2 s", "Ventricular beats 41 <0.1 % of beats"},
 		"flutter": {"Maximum rate 165 50 s at Tue 15:01"},
@@ -161,6 +162,7 @@ func TestOneEpisodeOfAFHasOneLength(t *testing.T) {
 }
 
 func TestTheFirstSheetHasOneRowOfTheLeadingEvent(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, name := range []string{"vt", "block", "arrest"} {
 		h := holterOf(name)
 		row := h.Page("p").Excerpt

@@ -13,6 +13,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/days"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -90,6 +91,7 @@ var brokenText = regexp.MustCompile(`\pL +[,.;:]|\d [,;]|\(\)|[,;:] *[,;.]|\.\.|
 
 // TestNoTextIsBroken checks the sentences for a single patient, with a minimum cohort of one.
 func TestNoTextIsBroken(t *testing.T) {
+	level.SkipIfQuick(t)
 	in := holterWard(t)
 	older := fourPatients(t)
 	misfits, empty := days.New(midnight, false), days.New(midnight, true)
