@@ -15,6 +15,7 @@ import (
 	"statnet/roles/node/backup"
 	"statnet/roles/operator/provision"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
@@ -27,6 +28,7 @@ func (g *Gateway) endFile() {
 }
 
 func TestTheEndOfAnImportIsDepositedAtOnce(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		w.deposit(g)
 		must.Equal(w.t, g.depositor.areChangesDue(), false)
@@ -41,6 +43,7 @@ func TestTheEndOfAnImportIsDepositedAtOnce(t *testing.T) {
 }
 
 func TestTheFirstSampleWaitsForTheFirstDump(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		must.OK(w.t, depositState{Made: map[uint64]uint64{}}.save(g.Store))
 		w.useSpareDisk(g)
@@ -58,6 +61,7 @@ func TestTheFirstSampleWaitsForTheFirstDump(t *testing.T) {
 }
 
 func TestAGatewayReportsWhyItsRecordingsHaveNoCopy(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		check := func() wire.ProtectionState {
 			ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
@@ -96,6 +100,7 @@ func TestOnlyRealRecordingsNeedACopy(t *testing.T) {
 }
 
 func TestFormerHoldersAndBackupFilesOutlastTheDisk(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		g.node = &node.Node{Config: &config.Node{Dir: w.t.TempDir()}}
 		must.OK(w.t, NoteBackupFile(g.node.Config, "gw.age", BackupFile{At: w.now(), Patients: []string{"p-1"}}))

@@ -12,6 +12,7 @@ import (
 	"statnet/ecg"
 	"statnet/roles/node/health"
 	"statnet/roles/node/numbered"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -84,6 +85,7 @@ func syntheticEntry(patient string, seed uint64) config.Patch {
 }
 
 func TestAStockPatchIsReportedAsFreeOrLent(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		free := health.PatchState{Patient: "strap-1", Patch: "strap-1", Number: 1, State: "waiting: the policy does not give its patient to this gateway"}
 		must.Equal(t, g.reported("strap-1"), free)
@@ -139,6 +141,7 @@ func TestALoanDoesNotBeginAfterItsReport(t *testing.T) {
 // TestPatchesChangeHandsInOnePolicy exchanges two patches at the instant at which the gateway gets the policy, so the radio, the
 // detector and the buffer all hold beats of the former wearers. node.yaml is reloaded at the same time.
 func TestPatchesChangeHandsInOnePolicy(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		w.fit(anna, berta)
 		g.expectRecorded(anna, berta)
@@ -158,7 +161,7 @@ func TestPatchesChangeHandsInOnePolicy(t *testing.T) {
 
 func TestADoubtfulLoanRecordsNobody(t *testing.T) {
 	file := config.Patch{ID: "file", Patient: "strap-9", Source: config.Source{Kind: config.SourceRR, File: "beats.csv"}}
-	for name, c := range map[string]struct {
+	for name, c := range level.Cases(t, map[string]struct {
 		loans map[numbered.Patch][]string
 		cause string
 	}{
@@ -167,7 +170,7 @@ func TestADoubtfulLoanRecordsNobody(t *testing.T) {
 		"another gateway's patch":  {map[numbered.Patch][]string{5: {anna}}, "strap-5 is not in this gateway's stock"},
 		"a file":                   {map[numbered.Patch][]string{9: {anna}}, "strap-9 is a file, which is never lent"},
 		"a synthetic after a real": {map[numbered.Patch][]string{10: {anna}}, "strap-10 is synthetic, and would delete this patient's real recordings"},
-	} {
+	}, "two wearers") {
 		t.Run(name, func(t *testing.T) {
 			onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 				g.reload(append(g.entries, file, syntheticEntry("strap-10", 1))...)
@@ -211,6 +214,7 @@ func TestAPatientsOwnEntryWins(t *testing.T) {
 }
 
 func TestAPatientWhoseNameIsALabelStaysAPatient(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		w.at["strap-1"] = "gw-1"
 		w.fit(anna)
@@ -224,6 +228,7 @@ func TestAPatientWhoseNameIsALabelStaysAPatient(t *testing.T) {
 // TestSyntheticPatchesBringNoPast lends a synthetic patch with a history to a patient whose synthetic past has ended an hour ago,
 // and then swaps it.
 func TestSyntheticPatchesBringNoPast(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		past := syntheticEntry(berta, 3)
 		past.Source.Live, past.Source.History, past.Source.Start = false, config.Duration(time.Minute), w.now().Add(-time.Hour)
@@ -260,6 +265,7 @@ func TestSyntheticPatchesBringNoPast(t *testing.T) {
 
 // TestAPatchThatCannotStartAffectsNoOther deletes a file of profiles after the gateway has accepted its entries.
 func TestAPatchThatCannotStartAffectsNoOther(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		g.shutDown()
 		g.profiles = []string{filepath.Join(t.TempDir(), "profiles.yaml")}
@@ -275,6 +281,7 @@ func TestAPatchThatCannotStartAffectsNoOther(t *testing.T) {
 }
 
 func TestAPatchOfAnOutdatedListIsNotLent(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		newer := slices.Clone(g.entries)
 		newer[0].Address = stockEntry(20).Address
@@ -310,12 +317,12 @@ func (w *patchWard) handOn(g *patchGateway) (old oldCard) {
 const replaying = 80 * time.Second
 
 func TestNoPatchIsLentByAnOldPolicy(t *testing.T) {
-	for name, accident := range map[string]func(*patchGateway, oldCard){
+	for name, accident := range level.Cases(t, map[string]func(*patchGateway, oldCard){
 		"a deleted ledger":           func(g *patchGateway, _ oldCard) { g.loseLedger() },
 		"an old ledger":              func(g *patchGateway, old oldCard) { g.rewindLedger(old.leaves) },
 		"a ledger that lost its end": func(g *patchGateway, _ oldCard) { g.rewindLedger(g.copy.size() - 6) },
 		"a restored card":            func(g *patchGateway, _ oldCard) { g.restoreCard() },
-	} {
+	}, "an old ledger") {
 		t.Run(name, func(t *testing.T) {
 			onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 				old := w.handOn(g)
@@ -341,6 +348,7 @@ func TestNoPatchIsLentByAnOldPolicy(t *testing.T) {
 
 // TestAReplacedCopyRecordsNoDischargedPatient leaves Anna's own patch in node.yaml, and puts it on Berta.
 func TestAReplacedCopyRecordsNoDischargedPatient(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		for n, id := range map[numbered.Patch]string{20: anna, 21: clara} {
 			own := stockEntry(n)
@@ -396,6 +404,7 @@ func TestAnOldImageOfTheCardWaitsForTheVerifiers(t *testing.T) {
 
 // TestAStaleCopySkipsTheLoansThatItMissed hands a patch on twice while its gateway is offline.
 func TestAStaleCopySkipsTheLoansThatItMissed(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		w.fit(anna, clara)
 		g.isOffline.Store(true)
@@ -417,6 +426,7 @@ func TestAStaleCopySkipsTheLoansThatItMissed(t *testing.T) {
 
 // TestAnOfflineRestartRecordsTheReportedWearer cuts the power at the instant at which a loan is confirmed.
 func TestAnOfflineRestartRecordsTheReportedWearer(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		w.fit(anna)
 		w.wear(1, "")
@@ -439,6 +449,7 @@ func TestAnOfflineRestartRecordsTheReportedWearer(t *testing.T) {
 
 // TestAStartRaisesNoFalseAlarm has a store of an earlier release, which has never noted that it caught up.
 func TestAStartRaisesNoFalseAlarm(t *testing.T) {
+	level.SkipIfQuick(t)
 	onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
 		w.fit(anna)
 		must.OK(t, g.Store.SetCaughtUp(0))

@@ -12,6 +12,7 @@ import (
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -49,6 +50,7 @@ func askedVariance(t *testing.T, w *provenCluster, q *Querier, withProofs bool) 
 var withProofsAndKey = Request{WithBlobs: true, WithKey: true}
 
 func TestEachStepOfAVerdictLeadsToAConfirmedReceipt(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, q := newProvenCluster(t)
 	a, _, report := askedVariance(t, w, q, false)
 	step := fmt.Sprintf("`statnet report %x --receipt FILE --with-key`", a.Query.ID[:8])
@@ -77,6 +79,7 @@ func loseProofs(w *provenCluster, q *Querier, a *Result) (restore func()) {
 }
 
 func TestAResultOutlastsItsProofs(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, q := newProvenCluster(t)
 	first, k, report := askedVariance(t, w, q, false)
 	restore := loseProofs(w, q, first)
@@ -95,6 +98,7 @@ func TestAResultOutlastsItsProofs(t *testing.T) {
 }
 
 func TestAStoredReceiptNeverLosesItsProofs(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, q := newProvenCluster(t)
 	first, _, report := askedVariance(t, w, q, true)
 	report(Request{})

@@ -18,6 +18,7 @@ import (
 	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
@@ -85,6 +86,7 @@ func TestAResultNamesASpentBudget(t *testing.T) {
 
 // TestAResultSaysWhatItLacks lets gw-1 omit a part of p-0001 from the two hours up to 11:10.
 func TestAResultSaysWhatItLacks(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name     string
 		cause    record.Cause
@@ -128,6 +130,7 @@ func TestEveryReasonHasWords(t *testing.T) {
 }
 
 func TestAnUnwornPatchIsNotMissing(t *testing.T) {
+	level.SkipIfQuick(t)
 	l := fsmtest.Keyed(t, fsmtest.Options{})
 	queriertest.TreatAll(l)
 	l.Worn = allWornBut("p-0005", "p-0006")
@@ -146,6 +149,7 @@ func TestAnUnwornPatchIsNotMissing(t *testing.T) {
 
 // TestARetryKeepsTheReasonsOfItsFirstAttempt has five gateways, of which the patients of gw-3 wear no patch.
 func TestARetryKeepsTheReasonsOfItsFirstAttempt(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, silent := range []bool{false, true} {
 		l := fsmtest.Keyed(t, fsmtest.Options{Gateways: 5})
 		l.Worn = allWornBut("p-0005", "p-0006")
@@ -183,6 +187,7 @@ func TestSuppressedTimeMakesAResultPartial(t *testing.T) {
 // TestTimeOutsideAStayIsNotMissing discharges two patients in the middle of the window. dr-a keeps her right
 // to p-0001 only.
 func TestTimeOutsideAStayIsNotMissing(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := queriertest.TreatAll(fsmtest.Keyed(t, fsmtest.Options{}))
 	w.Cut(25 * 60_000)
 	queriertest.DischargeAndKeep(w, "p-0001", 24*time.Hour)

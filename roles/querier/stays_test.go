@@ -13,6 +13,7 @@ import (
 	"statnet/roles/querier/failure"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
@@ -20,6 +21,7 @@ import (
 // TestAPatientWhoMovedCountsOnce moves p-0001 from gw-1 to gw-2 in the middle of the window. Her intervals
 // alternate 16 ms around 800 ms there, and around 824 ms here.
 func TestAPatientWhoMovedCountsOnce(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		name     string
 		named    []string
@@ -91,6 +93,7 @@ func TestWhySDNNIsWithheldWithoutAMove(t *testing.T) {
 // TestNamingAFormerPatient discharges three patients at 11:35, and readmits p-0002 at once for another doctor.
 // It is now 14:35.
 func TestNamingAFormerPatient(t *testing.T) {
+	level.SkipIfQuick(t)
 	stays := queriertest.TreatAll(fsmtest.Keyed(t, fsmtest.Options{Gateways: 4}))
 	stays.Cut(25 * 60_000)
 	queriertest.DischargeAndKeep(stays, "p-0001", 24*time.Hour)
@@ -139,6 +142,7 @@ func TestNamingAFormerPatient(t *testing.T) {
 }
 
 func TestAQueryWithTooManyStaysIsRefused(t *testing.T) {
+	level.SkipIfQuick(t)
 	rec := fsmtest.Keyed(t, fsmtest.Options{}).QueryRecord()
 	add := func(n int) {
 		for range n {

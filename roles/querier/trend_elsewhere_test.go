@@ -14,6 +14,7 @@ import (
 	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
@@ -33,6 +34,7 @@ func movedBeforeTheUpgrade(t *testing.T) (*queriertest.Trends, *Querier) {
 }
 
 func TestAQueryWithoutAnswersNamesAStayBeforeTheUpgrade(t *testing.T) {
+	level.SkipIfQuick(t)
 	m, q := movedBeforeTheUpgrade(t)
 	m.OnQuery = func(id record.Hash) {
 		m.Change(func(l *fsmtest.Ledger) { m.Settle(id, declined(record.DeclinedNoData, "gateway/gw-1")(l, id)) })
@@ -47,6 +49,7 @@ func TestAQueryWithoutAnswersNamesAStayBeforeTheUpgrade(t *testing.T) {
 }
 
 func TestATrendSaysWhereEarlierDataIs(t *testing.T) {
+	level.SkipIfQuick(t)
 	_, q := movedBeforeTheUpgrade(t)
 	a, err := q.Run(t.Context(), trendAsk(q, "p-0001", "p-0004"))
 	must.OK(t, err)

@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -28,6 +29,7 @@ func uncommitted(from, to uint64) record.Omission {
 }
 
 func TestAResultTellsUnprovableTimeFromADelay(t *testing.T) {
+	level.SkipIfQuick(t)
 	for beforeEnd, isUnprovable := range map[uint64]bool{0: false, 300: true} {
 		l := committedUntil1105(t)
 		rec := l.QueryRecord()
@@ -45,6 +47,7 @@ func TestAResultTellsUnprovableTimeFromADelay(t *testing.T) {
 }
 
 func TestNoQueryAdvisesWaitingForUnprovableTime(t *testing.T) {
+	level.SkipIfQuick(t)
 	const day = 24 * 3600
 	for name, tt := range map[string]struct {
 		hasCommitted bool
@@ -89,6 +92,7 @@ func TestNoQueryAdvisesWaitingForUnprovableTime(t *testing.T) {
 
 // TestRefusedTimeIsUnprovable covers the time until a BATCH accepts a later SAMPLE of the gateway.
 func TestRefusedTimeIsUnprovable(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		gateway      string
 		beforeLast   uint64 // epochs between the refused one and the window's last

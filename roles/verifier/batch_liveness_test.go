@@ -12,6 +12,7 @@ import (
 	"statnet/chain/blob"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -116,6 +117,7 @@ func (all fourPools) takeTurns(t *testing.T) {
 // TestOneGatewayCannotStopAllBatches has gw-1 show one first SAMPLE to two verifiers and another to
 // the other two. They are of different epochs, so they are no evidence against gw-1.
 func TestOneGatewayCannotStopAllBatches(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, split := range map[string]bool{"control": false, "two first SAMPLEs": true} {
 		withFourPools(t, name, fsmtest.Options{}, func(t *testing.T, all fourPools) {
 			l, last := all[0].l, all[0].l.LastEpoch()
@@ -184,6 +186,7 @@ func TestADisputedGatewayGetsItsTurnAgain(t *testing.T) {
 // TestEquivocatorsAmongManyGateways has three gateways show different SAMPLEs of one epoch to two halves
 // of the verifiers, which file no evidence here. Only v1 proposes. The others' next epoch takes one BATCH.
 func TestEquivocatorsAmongManyGateways(t *testing.T) {
+	level.SkipIfQuick(t)
 	n := 1000
 	if testing.Short() {
 		n = 24

@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -34,6 +35,7 @@ func afterSeconds(n int) delay {
 }
 
 func TestClusterWaitsBrieflyForAGatewayThatIsGone(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		absent    time.Duration
 		timeoutMS uint64
@@ -57,6 +59,7 @@ func TestClusterWaitsBrieflyForAGatewayThatIsGone(t *testing.T) {
 }
 
 func TestClusterEndsATrendWithoutAGatewayThatIsGone(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{Statistics: "course"}, func(t *testing.T, c *cluster) {
 		id := c.ask(func(q *record.Query) { c.l.ByName(fsmtest.Asking(q, stat.Trend, 0), "p-0001") })
 		disconnect(c.query(id).Asked[0], time.Hour, c.members...)
@@ -65,6 +68,7 @@ func TestClusterEndsATrendWithoutAGatewayThatIsGone(t *testing.T) {
 }
 
 func TestAProposerAloneCannotCallASlowGatewayGone(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(_ *testing.T, c *cluster) {
 		id, sent := c.answered(nil)
 		proposer := c.turn(id, 0)
@@ -78,6 +82,7 @@ func TestAProposerAloneCannotCallASlowGatewayGone(t *testing.T) {
 }
 
 func TestClusterWaitsForASlowGatewayBesideOneThatIsGone(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(_ *testing.T, c *cluster) {
 		disconnect(gw3, time.Hour, c.members...)
 		id, sent := c.answered(nil)
@@ -89,6 +94,7 @@ func TestClusterWaitsForASlowGatewayBesideOneThatIsGone(t *testing.T) {
 }
 
 func TestClusterWaitsForAGatewayThatReturns(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(_ *testing.T, c *cluster) {
 		disconnect(gw3, time.Hour, c.members...)
 		id, sent := c.answered(nil)
@@ -105,6 +111,7 @@ func TestClusterWaitsForAGatewayThatReturns(t *testing.T) {
 
 // TestClusterKeepsTheAnswerOfAGatewayThatIsGone covers an answer that has arrived through a peer.
 func TestClusterKeepsTheAnswerOfAGatewayThatIsGone(t *testing.T) {
+	level.SkipIfQuick(t)
 	inCluster(t, fsmtest.Options{}, func(_ *testing.T, c *cluster) {
 		disconnect(gw3, time.Hour, c.members...)
 		id, sent := c.answered(nil)
@@ -123,6 +130,7 @@ func TestClusterKeepsTheAnswerOfAGatewayThatIsGone(t *testing.T) {
 
 // TestClusterWithVerifiersThatCallNoGatewayGone covers restarted verifiers.
 func TestClusterWithVerifiersThatCallNoGatewayGone(t *testing.T) {
+	level.SkipIfQuick(t)
 	for old, want := range map[int]delay{1: afterSeconds(6), 2: afterSeconds(66)} {
 		runCluster(t, fmt.Sprintf("%d of 4", old), fsmtest.Options{}, func(t *testing.T, c *cluster) {
 			id, sent := c.answered(nil)

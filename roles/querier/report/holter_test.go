@@ -12,6 +12,7 @@ import (
 	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/days"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/trends"
 )
@@ -27,6 +28,7 @@ func holterOf(name string) report.Holter {
 
 // TestEveryStripIsShown checks that strips are ordered by urgency and that each event links to its own.
 func TestEveryStripIsShown(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, name := range slices.Concat(trends.Cases, trends.AtrialCases) {
 		h := holterOf(name)
 		p := h.Page("p")
@@ -48,6 +50,7 @@ func TestEveryStripIsShown(t *testing.T) {
 }
 
 func TestHolterFigures(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, wants := range map[string][]string{
 		"block":   {"Minimum rate 31", "Pauses over 3 s 1 longest: 4.2 s", "Ventricular beats 41 <0.1 % of beats"},
 		"flutter": {"Maximum rate 165 50 s at Tue 15:01"},
@@ -159,6 +162,7 @@ func TestOneEpisodeOfAFHasOneLength(t *testing.T) {
 }
 
 func TestTheFirstSheetHasOneRowOfTheLeadingEvent(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, name := range []string{"vt", "block", "arrest"} {
 		h := holterOf(name)
 		row := h.Page("p").Excerpt
