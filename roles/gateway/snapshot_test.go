@@ -17,6 +17,7 @@ import (
 	"statnet/roles/node/health"
 	"statnet/roles/node/nodestate"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -35,6 +36,7 @@ func (w *cardWard) takeSnapshot(g *simGateway) (stage func()) {
 }
 
 func TestARestoreTakesWhicheverOfSnapshotAndDepositsHasMore(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, isSnapshotNewer := range map[string]bool{"the snapshot": true, "the deposits": false} {
 		t.Run(name, func(t *testing.T) {
 			onCardWard(t, func(w *cardWard, g *simGateway) {
@@ -60,6 +62,7 @@ func TestARestoreTakesWhicheverOfSnapshotAndDepositsHasMore(t *testing.T) {
 }
 
 func TestASnapshotThatTheLedgerHasPassedSaysSoAndContradictsNothing(t *testing.T) {
+	level.SkipIfQuick(t)
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		g.folder.isAbsent = true
 		stage := w.takeSnapshot(g)
@@ -78,6 +81,7 @@ func TestASnapshotThatTheLedgerHasPassedSaysSoAndContradictsNothing(t *testing.T
 }
 
 func TestASnapshotUndoesNoErasureSilently(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, c := range map[string]struct{ isNoted, hasReturned bool }{"noted": {true, false}, "unknown": {}, "unknown, and she has returned": {false, true}} {
 		t.Run(name, func(t *testing.T) {
 			onCardWard(t, func(w *cardWard, g *simGateway) {
@@ -105,6 +109,7 @@ func TestASnapshotUndoesNoErasureSilently(t *testing.T) {
 }
 
 func TestARestoreLeavesTheEpochsOfALaterFileOpen(t *testing.T) {
+	level.SkipIfQuick(t)
 	file, patch := config.Source{File: "a.txt"}, config.Source{}
 	for name, c := range map[string]struct {
 		own, other config.Source

@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"flag"
 	"fmt"
 	"log/slog"
 	"testing"
@@ -10,9 +11,16 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/querier/explain"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 )
+
+func TestMain(m *testing.M) {
+	flag.Parse()
+	fsmtest.SkipsRestoreCheck = level.Quick()
+	m.Run()
+}
 
 func init() { time.Local = time.UTC } // messages show local times
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"log/slog"
 	"path/filepath"
@@ -19,8 +20,15 @@ import (
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
+
+func TestMain(m *testing.M) {
+	flag.Parse()
+	fsmtest.SkipsRestoreCheck = level.Quick()
+	m.Run()
+}
 
 const (
 	gw1 = "gateway/gw-1"
