@@ -8,6 +8,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/ecg/synth"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -101,7 +102,11 @@ func (r result) meanRRError(hz int64) float64 {
 // The gates for synthetic truth: every beat found, none invented, and intervals
 // far better than the sampling step.
 func TestSyntheticTruth(t *testing.T) {
-	for _, hz := range []int64{125, 130, 200, 250, 360, 500, 512, 1000} {
+	rates := []int64{125, 130, 200, 250, 360, 500, 512, 1000}
+	if level.Quick() {
+		rates = []int64{130, 250}
+	}
+	for _, hz := range rates {
 		t.Run(fmt.Sprintf("%d Hz", hz), func(t *testing.T) {
 			limit := 0.25
 			if hz < 200 {

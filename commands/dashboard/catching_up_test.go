@@ -11,6 +11,7 @@ import (
 
 	"statnet/chain"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -31,6 +32,7 @@ func (v gatedVerifiers) Entries(ctx context.Context, from uint64, most int) ([][
 }
 
 func TestPagesShowTheProgressOfARead(t *testing.T) {
+	level.SkipIfQuick(t)
 	const title = "<h1>Reading the ledger</h1>"
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		l := fsmtest.Keyed(t, fsmtest.Options{})

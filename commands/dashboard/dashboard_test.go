@@ -3,16 +3,23 @@ package dashboard
 import (
 	"cmp"
 	"io"
+	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
+	"testing/fstest"
 	"time"
 
+	"statnet/config"
 	"statnet/roles/node"
 	"statnet/roles/operator/provision"
 	"statnet/test/must"
+	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
 
@@ -30,13 +37,55 @@ func pagesOf(t *testing.T, id string) (*server, chan string) {
 // openServer is pagesOf without a socket.
 func openServer(t *testing.T, id string) (*server, chan string) {
 	t.Helper()
-	w := wardtest.Write(t, provision.Spec{Gateways: 1, Servers: 1, Verifiers: 1, Patients: 3,
-		Addresses: &provision.Addresses{Verifiers: []string{"127.0.0.1:1"}, Servers: []string{"127.0.0.1:2"}, Raft: []string{"127.0.0.1:3"}}})
 	told := make(chan string, 9)
-	s, err := newServer(wardtest.Open(t, w, id), node.DashboardFile, "127.0.0.1:7080", func(address string) { told <- address })
+	s, err := newServer(wardtest.Open(t, copyOfWard(t, id), id), node.DashboardFile, "127.0.0.1:7080", func(address string) { told <- address })
 	must.OK(t, err)
 	t.Cleanup(func() { _ = s.workspace.ledger.Close() })
 	return s, told
+}
+
+// wards holds the files of a cluster for each minute in which a test has begun, because provisioning
+// takes longer than most tests of a page, and its certificates depend on the time.
+var wards = struct {
+	sync.Mutex
+	byMinute map[int64]fstest.MapFS
+}{byMinute: map[int64]fstest.MapFS{}}
+
+func wardFiles(t *testing.T) fstest.MapFS {
+	t.Helper()
+	wards.Lock()
+	defer wards.Unlock()
+	now := time.Now().Truncate(time.Minute)
+	if files, ok := wards.byMinute[now.Unix()]; ok {
+		return files
+	}
+	w := wardtest.Write(t, provision.Spec{Gateways: 1, Servers: 1, Verifiers: 1, Patients: 3, Now: now,
+		Addresses: &provision.Addresses{Verifiers: []string{"127.0.0.1:1"}, Servers: []string{"127.0.0.1:2"}, Raft: []string{"127.0.0.1:3"}}})
+	files := fstest.MapFS{}
+	must.OK(t, fs.WalkDir(os.DirFS(w.Dir), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			files[name] = &fstest.MapFile{Data: testkit.Read(t, filepath.Join(w.Dir, name))}
+		}
+		return err
+	}))
+	wards.byMinute[now.Unix()] = files
+	return files
+}
+
+// copyOfWard gives the test its own folder of one member, and a cluster that it may change.
+func copyOfWard(t *testing.T, id string) *provision.Written {
+	t.Helper()
+	dir := t.TempDir()
+	for name, file := range wardFiles(t) {
+		if strings.HasPrefix(name, id+"/") {
+			path := filepath.Join(dir, name)
+			must.OK(t, os.MkdirAll(filepath.Dir(path), 0o700))
+			must.OK(t, os.WriteFile(path, file.Data, 0o600))
+		}
+	}
+	cluster, err := config.ReadCluster(filepath.Join(dir, id, provision.ClusterFile))
+	must.OK(t, err)
+	return &provision.Written{Dir: dir, Cluster: cluster}
 }
 
 // eightOClock is when most tests of pages begin.

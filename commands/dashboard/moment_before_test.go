@@ -159,6 +159,7 @@ func TestOnlyALostPatchReadsLikeOne(t *testing.T) {
 }
 
 func TestADangerousEventOfTheHourBeforeKeepsItsFigures(t *testing.T) {
+	level.SkipIfQuick(t)
 	const beforeThree, wantFast = three - 55*time.Minute, "230/min for 28 s"
 	fast := episode{vt, three - 2*time.Minute, 28 * time.Second, 230}
 	for name, other := range map[string]episode{
@@ -179,6 +180,7 @@ func TestADangerousEventOfTheHourBeforeKeepsItsFigures(t *testing.T) {
 }
 
 func TestTheHourBeforeNamesEachKindAndYieldsToTheFall(t *testing.T) {
+	level.SkipIfQuick(t)
 	const early, late = three - 55*time.Minute, three - 2*time.Minute
 	for want, episodes := range map[string][]episode{
 		"before 03:00: .*185/min.*Pause, 4.9 s.*178/min": {{event.Tachycardia, early, time.Minute, 185},

@@ -12,6 +12,7 @@ import (
 	"statnet/roles/querier/report/names"
 	"statnet/stat"
 	"statnet/test/days"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/trends"
@@ -138,6 +139,7 @@ func TestAnUrgentEventStaysForAWeekOrUntilItsVerdict(t *testing.T) {
 }
 
 func TestAReadingOfAPartLeavesThatOfTheWhole(t *testing.T) {
+	level.SkipIfQuick(t)
 	const h, stays, returns = time.Hour, "Nothing new in 1 patient", "1 of 1 patient to review"
 	af, asystole := episode{event.AtrialFibrillation, -6 * h, 4 * h, 110}, episode{event.Asystole, -4*h - 20*time.Second, 40 * time.Second, 0}
 	for _, tt := range []struct {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"statnet/roles/querier/report/names"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/trends"
@@ -86,6 +87,7 @@ func TestADamagedResultIsReportedUntilItIsRestored(t *testing.T) {
 }
 
 func TestTheCacheIsBoundedAndForgetsErasedResults(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
 		for i := range spareResults + 3 {

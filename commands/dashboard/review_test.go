@@ -18,6 +18,7 @@ import (
 	"statnet/roles/node"
 	"statnet/stat"
 	"statnet/test/days"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/trends"
@@ -130,6 +131,7 @@ func TestAnArtefactMovesDownAlone(t *testing.T) {
 
 // TestAMarkInALaterResult marks the only event at eight o'clock, and repeats the query an hour later.
 func TestAMarkInALaterResult(t *testing.T) {
+	level.SkipIfQuick(t)
 	const h, m, s = time.Hour, time.Minute, time.Second
 	const down, continued = "Nothing new in 1 patient.*Marked as artefact", `1 of 1 patient to review.*Continued or changed since your reading \(artefact`
 	for _, tt := range []struct {

@@ -31,6 +31,7 @@ import (
 // TestAnUnreviewedUrgentEventIsAlwaysOnToday plants events, and then queries and reads at random. It knows from its
 // own records what is stored and read, and sees only pages.
 func TestAnUnreviewedUrgentEventIsAlwaysOnToday(t *testing.T) {
+	level.SkipIfQuick(t)
 	for seed := range level.Seeds(6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			testkit.At(t, eightOClock, func(t *testing.T) {

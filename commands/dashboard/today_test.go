@@ -15,6 +15,7 @@ import (
 	"statnet/roles/querier/report/names"
 	"statnet/stat"
 	"statnet/test/days"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/trends"
@@ -59,12 +60,12 @@ func compare(t *testing.T, got []string, want ...string) {
 // TestToday checks that the most urgent patient comes first and that reviewed findings move down. An
 // epoch, a day or a year may end while the doctor reads.
 func TestToday(t *testing.T) {
-	for _, start := range []time.Time{
-		eightOClock,
-		eightOClock.Add(5*time.Minute - time.Second),
-		time.Date(2026, 12, 31, 23, 59, 59, 0, time.Local),
-	} {
-		t.Run(start.Format("Jan 2 15:04:05"), func(t *testing.T) { testkit.At(t, start, readToday) })
+	for name, start := range level.Cases(t, map[string]time.Time{
+		"a morning":      eightOClock,
+		"an epoch's end": eightOClock.Add(5*time.Minute - time.Second),
+		"a year's end":   time.Date(2026, 12, 31, 23, 59, 59, 0, time.Local),
+	}, "a morning") {
+		t.Run(name, func(t *testing.T) { testkit.At(t, start, readToday) })
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -56,6 +57,7 @@ func TestCoarseTimesBesideIntervalsAreNoDoubt(t *testing.T) {
 }
 
 func TestLabelsOfAnnotationsGetACaution(t *testing.T) {
+	level.SkipIfQuick(t)
 	for label, isBeat := range map[string]bool{"+": false, "~": false, "x": false, "!": false, "|": false, "V": true, "/": true} {
 		text := beatTimes("      Time   Sample #  Type  Sub Chan  Num\n", func(i int, s float64) string {
 			return fmt.Sprintf("%5d:%06.3f %8.0f %5s    0    0    0", int(s)/60, math.Mod(s, 60), 360*s, map[bool]string{false: "N", true: label}[i == 1500])

@@ -12,6 +12,7 @@ import (
 	_ "time/tzdata"
 
 	"statnet/internal/cli"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -68,6 +69,7 @@ var fileCases = []fileCase{
 
 // The files are synthetic. The expected figures are those of the series that they were written from.
 func TestAwkwardFiles(t *testing.T) {
+	level.SkipIfQuick(t)
 	berlin, err := time.LoadLocation("Europe/Berlin")
 	must.OK(t, err)
 	defer func(local *time.Location) { time.Local = local }(time.Local)
@@ -110,6 +112,7 @@ func (want fileCase) checkFigures(t *testing.T, out string) {
 
 // These files are generated, too. `ecg events` must accept or refuse them as `ecg hrv` does.
 func TestMisleadingFiles(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, want := range []fileCase{
 		{args: "rr_held.csv", refused: true, says: "rows repeat intervals"},
 		{args: "ecg_zero_tail.csv", beats: 17, meanMS: 777, says: "amplitude.*--unit"},

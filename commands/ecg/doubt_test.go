@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"statnet/internal/cli"
+	"statnet/test/level"
 	"statnet/test/testkit"
 )
 
@@ -36,6 +37,7 @@ func splitByShell(t *testing.T, line string) []string {
 
 // TestEveryOfferedCommandWorks after it has passed through a shell, whatever the file is called.
 func TestEveryOfferedCommandWorks(t *testing.T) {
+	level.SkipIfQuick(t)
 	text := spikes(func(count int) string { return fmt.Sprint(count) })
 	for command, name := range map[string]string{"hrv": "Anna's  $HOME; *.txt", "events": "a\tb \"c\".txt", "detect": "März (1).txt"} {
 		_, err := run(command, written(t, name, text), "--output", "json")
@@ -82,6 +84,7 @@ func TestWarningsAreInTheResult(t *testing.T) {
 
 // TestDoubtPrecedesTheFindings in every format, and a file without one has none.
 func TestDoubtPrecedesTheFindings(t *testing.T) {
+	level.SkipIfQuick(t)
 	walk := testFile("walk.csv") // an accelerometer
 	var irregular strings.Builder
 	for i := range 4000 {

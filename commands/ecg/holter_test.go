@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"statnet/internal/cli"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -46,6 +47,7 @@ func TestHolterFilesKeepTheirIntervals(t *testing.T) {
 }
 
 func TestEveryCommandNamesTheOtherLeads(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, others := range map[string]string{"lead_comes_off.ecg.gz": "column 2 (V1)", "lead_changes.zip": "(V)"} {
 		for _, command := range []string{"events", "hrv", "detect"} {
 			first, _, _ := strings.Cut(mustRun(t, command, testFile(name), "--output", "table"), "\n")

@@ -56,6 +56,7 @@ func drawTitle(r *rand.Rand) string {
 }
 
 func TestNoTitleWithADurationChangesAResult(t *testing.T) {
+	level.SkipIfQuick(t)
 	tables := []struct{ separator, text string }{
 		{",", timedList("time,rr", "%.3f,%d", 1)},
 		{",", timedList("rr,time", "%[2]d,%.0[1]f", 1)},
@@ -113,6 +114,7 @@ func wantTheSameTime(t *testing.T, got, want listFigures) {
 }
 
 func TestAHeadingOfSignalAndTimeHoldsTimesIfTheyRise(t *testing.T) {
+	level.SkipIfQuick(t)
 	list := eventFigures(t, timedList("time,rr", "%.3f,%d", 1))
 	for _, heading := range []string{"RRI_Time", "ibi_time", "RR timestamp", "rr_times", "RR time (s)", "t_rr", "RR_Zeitstempel", "RR_seconds"} {
 		t.Run(heading, func(t *testing.T) {

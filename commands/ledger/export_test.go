@@ -18,6 +18,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -141,12 +142,16 @@ func TestExportMutations(t *testing.T) {
 			t.Errorf("%s: %v, want the cause", name, err)
 		}
 	}
-	for at := 0; at < len(data); at += 97 {
+	flipEvery, cutEvery := 97, 512
+	if level.Quick() {
+		flipEvery, cutEvery = 11*flipEvery, 5*cutEvery
+	}
+	for at := 0; at < len(data); at += flipEvery {
 		bad := bytes.Clone(data)
 		bad[at] ^= 1
 		check("flip", bad)
 	}
-	for at := 0; at < len(data); at += 512 {
+	for at := 0; at < len(data); at += cutEvery {
 		check("truncated", data[:at])
 	}
 	check("trailing", append(bytes.Clone(data), 1))

@@ -28,6 +28,7 @@ func TestDayHoursAreReadOrRefused(t *testing.T) {
 }
 
 func TestWhenASilenceIsReportedByDay(t *testing.T) {
+	level.SkipIfQuick(t)
 	const rest = 12 * hour
 	for name, tt := range map[string]struct {
 		day      dayHours
@@ -75,6 +76,7 @@ func TestOneNoticeNamesAllWhoAreAwayWhenTheDayEnds(t *testing.T) {
 
 // TestTheDayFollowsSummerTime runs a watch in Berlin on the days on which its clocks change.
 func TestTheDayFollowsSummerTime(t *testing.T) {
+	level.SkipIfQuick(t)
 	berlin, err := time.LoadLocation("Europe/Berlin")
 	must.OK(t, err)
 	for zone, date := range map[string]time.Time{"CEST": time.Date(2027, 3, 28, 0, 0, 0, 0, berlin), "CET": time.Date(2027, 10, 31, 0, 0, 0, 0, berlin)} {

@@ -91,8 +91,25 @@ func writeUnsynced(file string, data []byte) error {
 	return os.WriteFile(file, data, 0o600)
 }
 
-// runUntil takes a step each minute.
+// runUntil takes a step each minute. Of the states that it saves, only the first and the last reach
+// the disk: the first shows whether the file can be written, and nothing reads those in between.
 func (s *simulation) runUntil(clock string) {
+	var last []byte
+	write := s.write
+	s.write = func(file string, data []byte) (err error) {
+		if last == nil {
+			err = write(file, data)
+		}
+		if err == nil {
+			last = data
+		}
+		return err
+	}
+	defer func() {
+		if s.write = write; last != nil {
+			must.OK(s.t, write(s.file, last))
+		}
+	}()
 	for ; s.clock.Before(at(clock)); s.clock = s.clock.Add(time.Minute) {
 		s.step(s.t.Context())
 	}

@@ -80,6 +80,7 @@ func TestAVTThatEndsWithTheSignalNotifies(t *testing.T) {
 }
 
 func TestALossOfSignalAfterAnUrgentEvent(t *testing.T) {
+	level.SkipIfQuick(t)
 	const pause, ms = event.Pause, time.Millisecond
 	for name, tt := range map[string]struct {
 		kind              event.Kind
@@ -139,6 +140,7 @@ func TestALossOfSignalHasAGradeOfItsOwn(t *testing.T) {
 }
 
 func TestAnEpisodeIsGradedByItsWorstFiveMinutes(t *testing.T) {
+	level.SkipIfQuick(t)
 	const slow, fast = event.Bradycardia, event.Tachycardia
 	asItIs := func(*stat.Epoch) {}
 	for name, tt := range map[string]struct {

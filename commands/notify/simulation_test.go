@@ -92,10 +92,12 @@ func covers(notice string, p *wardsim.Patient) bool {
 }
 
 func TestEveryPatientWhoIsNotRecordedGivesANotice(t *testing.T) {
+	level.SkipIfQuick(t)
 	checkNotices(t, devices{silence: outageAfter}, wardsim.NoticeDelay, wardsim.NoticeDelay)
 }
 
 func TestByDayEveryPatientWhoIsNotRecordedGivesANotice(t *testing.T) {
+	level.SkipIfQuick(t)
 	checkNotices(t, devices{silence: guideSilence, day: dayHours{0, 24 * hour}}, wardsim.GuideDelay, wardsim.AwayDelay)
 }
 

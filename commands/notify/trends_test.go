@@ -13,6 +13,7 @@ import (
 	"statnet/roles/querier/failure"
 	"statnet/roles/querier/report"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/trends"
 )
@@ -54,6 +55,7 @@ func emptying(reason string, patients ...string) fault {
 }
 
 func TestOnePatientsTroubleLeavesTheOthersWatched(t *testing.T) {
+	level.SkipIfQuick(t)
 	const spent, unseen = " not watched, because today's budget of queries is spent.", "02:48 1 patient has not been watched for 45 min or more"
 	omitting := func(all report.Trends, _ []string, _ time.Duration) (report.Trends, error) {
 		return slices.DeleteFunc(all, func(c report.Trend) bool { return c.Summary.Patient == "p-0001" }), nil

@@ -120,6 +120,7 @@ func rulesOf(c *config.Cluster, querier string) (out [][]string) {
 // policy that then takes effect on the ledger. It also checks that a derived document loses
 // nothing.
 func TestThePreviewShowsEveryDifference(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	l := fsmtest.New(t, fsmtest.Options{Approvals: 1})
 	now, changed := uint64(l.State.LedgerTime()/1000), 0

@@ -19,6 +19,7 @@ import (
 // TestTrendGroupsFollowThePolicy makes random admissions, moves, discharges, grants and revocations. The ledger
 // is the judge: it must accept each group's query, and refuse that of any patient or ECG that the groups lack.
 func TestTrendGroupsFollowThePolicy(t *testing.T) {
+	level.SkipIfQuick(t)
 	for seed := range level.Seeds(6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))

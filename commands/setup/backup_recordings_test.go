@@ -11,6 +11,7 @@ import (
 	"statnet/roles/gateway"
 	"statnet/roles/node/nodeconfig"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -59,6 +60,7 @@ func TestABackupOfUnfinishedFilesSaysThatItLacksThem(t *testing.T) {
 }
 
 func TestAGatewayOfFilesReturnsToItsStudyWithItsRecordings(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, lost := range []string{".", "data/gateway.db"} {
 		n := fileGateway(t)
 		finishImport(t, n)

@@ -15,6 +15,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/backup"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -115,6 +116,7 @@ func TestAFolderThatIsASymbolicLinkIsBackedUp(t *testing.T) {
 }
 
 func TestARepeatedRestoreAddsRecordsAndOverwritesNone(t *testing.T) {
+	level.SkipIfQuick(t)
 	folder := practisingDoctor(t)
 	file, passphrase := backedUp(t, folder)
 	to := newDisk(t)

@@ -17,6 +17,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/operator/provision"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -123,6 +124,7 @@ func TestAVerifierReturnsAsTheManualSays(t *testing.T) {
 }
 
 func TestARestoreGoesToTheFolderOfConfig(t *testing.T) {
+	level.SkipIfQuick(t)
 	nodes := write(t)
 	for _, id := range []string{"gw-1", "dr-a"} {
 		path, passphrase := backedUp(t, filepath.Join(nodes, id))

@@ -23,6 +23,7 @@ import (
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/operator/provision"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
@@ -178,6 +179,7 @@ func (f backupFile) requireRestores(t *testing.T, to target, patches, source str
 }
 
 func TestRestoreTakesTheNewerAssignments(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newDepositWard(t)
 	old, released := w.backUp("1a"), w.backUpAsReleased("1a 3c")
 	w.deposit(false)
@@ -201,6 +203,7 @@ func TestRestoreTakesTheNewerAssignments(t *testing.T) {
 }
 
 func TestAnInterruptedRestoreLeavesItsAssignmentsUnconfirmed(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, to := newDepositWard(t), newDisk(t)
 	old := w.backUp("1a")
 	assign(t, w.card, "1b 2a")
@@ -218,6 +221,7 @@ func TestAnInterruptedRestoreLeavesItsAssignmentsUnconfirmed(t *testing.T) {
 }
 
 func TestAFileThatDoesNotOpenTheDepositsIsRefused(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newDepositWard(t)
 	w.set(&w.isOff, true)
 	keyless := w.backUp("1a")

@@ -20,6 +20,7 @@ import (
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/operator/provision"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -185,6 +186,7 @@ func TestARestoreWithoutGatewaysAsks(t *testing.T) {
 }
 
 func TestAChangedPassphraseKeepsTheKeysAndNamesBothWaysOn(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, nas := trialWard(t), t.TempDir()
 	_, err := backUp(w, nas)
 	must.OK(t, err)
@@ -210,6 +212,7 @@ func TestAChangedPassphraseKeepsTheKeysAndNamesBothWaysOn(t *testing.T) {
 }
 
 func TestADamagedIdentityReplacesNoneInTheBackup(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.NeedLinux(t, "a ward")
 	w, nas := trialWard(t), t.TempDir()
 	if link := filepath.Join(w.dir, nodeconfig.OperatorLink); !exists(link) {

@@ -11,6 +11,7 @@ import (
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -161,6 +162,7 @@ func TestAFaultyFileChangesNoPatchAndStopsNoNode(t *testing.T) {
 }
 
 func TestAnOutdatedFileUndoesNothing(t *testing.T) {
+	level.SkipIfQuick(t)
 	const isKept = "which may be newer and is kept"
 	t.Run("an edit of node.yaml", func(t *testing.T) {
 		s := newEditedStudy(t)

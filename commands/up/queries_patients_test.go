@@ -9,6 +9,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/nodeconfig"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -19,6 +20,7 @@ const (
 )
 
 func TestAQueryOfPatientsIsPrintedForEachCohort(t *testing.T) {
+	level.SkipIfQuick(t)
 	on := func(cohorts string) string {
 		return "[" + strings.Replace(patientsRule, "[all]", cohorts, 1) + "]" + tenAndTwo
 	}

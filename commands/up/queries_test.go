@@ -16,6 +16,7 @@ import (
 	"statnet/roles/node/health"
 	"statnet/roles/node/nodeconfig"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -86,6 +87,7 @@ func printed(t *testing.T, o options, now time.Time, reports ...health.Patch) (l
 }
 
 func TestThePrintedQueriesCoverEveryRecording(t *testing.T) {
+	level.SkipIfQuick(t)
 	rules := func(all ...string) string { return "[" + strings.Join(all, ", ") + "]" }
 	withGrain := func(rule, grain string) string { return strings.Replace(rule, "}", ", grain: "+grain+"}", 1) }
 	const startsAt = "kind: rr, file: l.txt, start: "

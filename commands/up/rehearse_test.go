@@ -137,6 +137,7 @@ func TestReleasedBackupPassesARehearsal(t *testing.T) {
 }
 
 func TestARehearsalSuspectsTheClockOfTheNAS(t *testing.T) {
+	level.SkipIfQuick(t)
 	withDrill(t, func(d *drill) {
 		d.dateDeposits(releasedEnd.Add(-time.Hour))
 		_, err := d.rehearse(d.Context(), io.Discard)
@@ -314,6 +315,7 @@ func TestARehearsalTakesNoFlagThatChangesTheWard(t *testing.T) {
 }
 
 func TestLostProofKeysFailARehearsalButNoRestore(t *testing.T) {
+	level.SkipIfQuick(t)
 	withDrill(t, func(d *drill) {
 		w, err := restoreKeys(d.Context(), options{restore: d.nas, answers: strings.NewReader(d.passphrase)}, testkit.PrivateDir(d), &console{err: io.Discard})
 		must.OK(d, err)

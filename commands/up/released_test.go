@@ -17,6 +17,7 @@ import (
 	"statnet/chain/record"
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/released"
 	"statnet/test/testkit"
@@ -47,11 +48,11 @@ func TestReleasedWardOpens(t *testing.T) {
 // TestReleasedBackupRestoresTheComputer takes the steps of [restore] on the backup of each release, without waiting for the
 // gateway. The nodes must get their former files, and each verifier the ledger behind the result that the release printed.
 func TestReleasedBackupRestoresTheComputer(t *testing.T) {
-	for commit, now := range map[string]time.Time{
+	for commit, now := range level.Cases(t, map[string]time.Time{
 		"d9791532": time.Date(2026, 12, 30, 19, 0, 0, 0, time.UTC),
 		"4ae13a3c": time.Date(2027, 1, 1, 15, 0, 0, 0, time.UTC),
 		"2e14dd07": time.Date(2027, 1, 5, 15, 0, 0, 0, time.UTC),
-	} {
+	}, "d9791532", "2e14dd07") {
 		t.Run(commit, func(t *testing.T) { restoreReleasedComputer(t, commit, now) })
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/backup"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -56,6 +57,7 @@ func TestAFoundedMachineReturnsWithoutItsRecordings(t *testing.T) {
 }
 
 func TestARestoreAddsOnlyTheMissingNodes(t *testing.T) {
+	level.SkipIfQuick(t)
 	m := sealMachine(t, "")
 	_, said, err := open(t, options{dir: m.dir, keysTo: testkit.PrivateDir(t)})
 	must.OK(t, err)

@@ -12,6 +12,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/ecg/table"
+	"statnet/test/level"
 	"statnet/test/testkit"
 )
 
@@ -43,6 +44,7 @@ func chosenAs(t *testing.T, text string, o Options) string {
 }
 
 func TestReadingIsDeclaredOrConfirmed(t *testing.T) {
+	level.SkipIfQuick(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	bell := func(i, centre, width float64) float64 { return math.Exp(-math.Pow((math.Mod(i, 107)-centre)/width, 2)) }
 	var ( // waveforms at 125 Hz

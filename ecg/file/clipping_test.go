@@ -130,6 +130,7 @@ func synthesise(t testing.TB, c synth.Config, seconds int) []int32 {
 }
 
 func TestClippingCostsNoBeatInEitherDirection(t *testing.T) {
+	level.SkipIfQuick(t)
 	rates := []int{128, 200, 250, 360, 500, 1000, 2000}
 	if level.Quick() {
 		rates = rates[:3]

@@ -10,6 +10,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/table"
 	"statnet/test/ecgtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -46,6 +47,7 @@ func withBreak(counts []int32) string {
 }
 
 func TestALeadThatLacksMuchHasACaution(t *testing.T) {
+	level.SkipIfQuick(t)
 	const seconds = 120
 	whole := synthesiseECG(t, 250, seconds)
 	flat, noise := comesOff(whole, 70, 0), comesOff(whole, 0, 300)

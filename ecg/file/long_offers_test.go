@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"statnet/ecg/table"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -28,6 +29,7 @@ func fromSlowRate(i int) int { return 60_000 / (30 + i*i%19) }
 
 // Only a look beyond the first rows shows whether a rival fits, and so whether the file is read.
 func TestTheLastRowOfARivalDecides(t *testing.T) {
+	level.SkipIfQuick(t)
 	rr, _ := sinusRhythm()
 	heart, other := func(i int) int { return rr[i%200] }, func(i int) int { return rr[(i+50)%200] + 300 }
 	rows := func(columns ...func(int) int) string {

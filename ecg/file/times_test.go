@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"statnet/ecg/table"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -33,6 +34,7 @@ func changingAt(second, factor float64) func(float64) float64 {
 }
 
 func TestARateThatLaterTimesContradictIsRefused(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		timeOf func(float64) float64
 		want   string

@@ -11,6 +11,7 @@ import (
 	"statnet/ecg/strip"
 	"statnet/ecg/synth"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/property"
 )
@@ -51,6 +52,7 @@ func shown(t testing.TB, trace strip.Trace) (s strip.Strip, from, to float64) {
 
 // TestPauseIsInTheMiddle at every rate, and its ends are the heartbeats that the strip shows.
 func TestPauseIsInTheMiddle(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, hz := range []int64{100, 130, 250, 360, 1000} {
 		tape := strip.NewTape(hz * 1000)
 		heart(t, synth.Pause, hz, 900, tape, nil)

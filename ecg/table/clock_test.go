@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -126,6 +127,7 @@ func spanOf(t *testing.T, text string) (int, Facts) {
 }
 
 func TestADateIsNoClock(t *testing.T) {
+	level.SkipIfQuick(t)
 	dates := map[string]func(time.Time) string{
 		"a spreadsheet's day": func(at time.Time) string { return fmt.Sprint(at.Unix()/86400 + 25569) },
 		"a session's start":   func(time.Time) string { return fmt.Sprint(morning.Unix()) },

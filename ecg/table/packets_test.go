@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -123,6 +124,7 @@ func TestLeadsAreNoPackets(t *testing.T) {
 }
 
 func TestLongSeriesInFlatMemory(t *testing.T) {
+	level.SkipIfQuick(t)
 	const samples = 600_000
 	for _, around := range [][2]string{{"", "\n"}, {"id,ecg\n7,\"[", "]\"\n"}} {
 		table, err := openFile(func() io.Reader {

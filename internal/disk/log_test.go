@@ -12,6 +12,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -114,6 +115,7 @@ var uses = map[string]func(Bucket) int{
 
 // TestDamageInAnOldPageIsFoundOnUse harms pages that a start does not read. Plain bbolt would miss rows, panic or loop.
 func TestDamageInAnOldPageIsFoundOnUse(t *testing.T) {
+	level.SkipIfQuick(t)
 	o := newOldLog(t)
 	rng := rand.New(rand.NewPCG(7, 4))
 	isBranch := func(p []byte) bool { return native.Uint16(p[8:]) == flagBranch }
