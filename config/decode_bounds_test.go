@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"statnet/test/level"
 )
 
 // repeatNumbered repeats a text with # replaced by a counter.
@@ -40,6 +42,7 @@ func deepKeys(depth int) (text string) {
 }
 
 func TestManyMistakesGiveAShortError(t *testing.T) {
+	level.SkipIfQuick(t)
 	for kind, parse := range map[string]func([]byte) error{
 		"node":    func(b []byte) error { _, err := ParseNode("f", b); return err },
 		"cluster": func(b []byte) error { _, err := ParseCluster("f", b); return err },
@@ -58,6 +61,7 @@ func TestManyMistakesGiveAShortError(t *testing.T) {
 // TestBoundsAdmitLongLists checks that the keys of different list items are not added up, in any
 // YAML style.
 func TestBoundsAdmitLongLists(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, item := range []string{"- id: a#\n  list:\n  - x\n", "-\n  id: a#\n  list:\n    # why\n    - x\n", "- {id: a#, list: []}\n",
 		"- {\n  \"id\":\n  \"a#\",\n  \"list\": [x,],\n  }\n", "- id:\n    a#\n  list: [x]\n", "- ? id\n  : a#\n"} {
 		var got []struct {

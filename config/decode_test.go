@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -103,6 +104,7 @@ func TestKeysRefuseTextOfAnotherType(t *testing.T) {
 }
 
 func TestTooLongAFileIsNotRead(t *testing.T) {
+	level.SkipIfQuick(t)
 	path := filepath.Join(t.TempDir(), "big.yaml")
 	testkit.Write(t, path, bytes.Repeat([]byte("#"), MaxClusterBytes))
 	if _, err := ReadCluster(path); len(AsProblems(err)) != 1 {

@@ -8,6 +8,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/ecg/synth"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -61,6 +62,7 @@ func callsOf(t *testing.T, cfg ecg.Config, x []int32, size func() int) (calls []
 }
 
 func TestBlocksChangeNeitherBeatsNorWhenTheyAreReported(t *testing.T) {
+	level.SkipIfQuick(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	for i, hz := range []int64{100, 130, 360, 1024} {
 		for _, tuning := range []ecg.Tuning{ecg.DefaultTuning(), {LowPassMS: 5, HighPassMS: 300, IntegrateMS: 50, FiducialMS: 20}} {

@@ -9,6 +9,7 @@ import (
 	"statnet/ecg/score"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -50,6 +51,7 @@ func near(got, want []int64) bool {
 }
 
 func TestTheFirstBeatAfterStillnessIsFound(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, ripple := range []float64{0, 10} {
 		for again := 28.0; again < 33; again += 0.13 { // every place within a second, on both sides of the lead-off
 			x := newTrace(45, ripple)

@@ -137,6 +137,7 @@ func with(change func(*ecg.Tuning)) ecg.Tuning {
 }
 
 func TestRhythmsAreFollowed(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, rhythm := range []synth.Rhythm{synth.Sinus, synth.AF, synth.PVC, synth.Brady, synth.Tachy, synth.Pause} {
 		r := detectSynth(t, patch(250, ecg.DefaultTuning()), synth.Config{Rhythm: rhythm, Seed: 2}, 300)
 		_, missed, extra := r.match()
@@ -149,6 +150,7 @@ func TestRhythmsAreFollowed(t *testing.T) {
 // From 15 beats a minute on, nothing is wrong with the signal: intervals of more
 // than three seconds are pauses.
 func TestSlowHeartsAreInGoodSignal(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, mean := range []float64{2700, 3500, 3700} {
 		r := detectSynth(t, patch(250, ecg.DefaultTuning()), synth.Config{MeanMS: mean, Seed: 1}, 600)
 		marked, pauses := 0, 0

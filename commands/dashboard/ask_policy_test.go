@@ -20,6 +20,7 @@ import (
 	"statnet/roles/querier/explain"
 	"statnet/roles/querier/failure"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -97,6 +98,7 @@ func isAccepted(s *server, b *browser, typed url.Values) bool {
 
 // TestTheFormOffersWhatTheLedgerAllows takes the verdict on each combination from the ledger's own rules.
 func TestTheFormOffersWhatTheLedgerAllows(t *testing.T) {
+	level.SkipIfQuick(t)
 	const care = ", min_cohort: 3, purpose: clinical"
 	for name, tt := range map[string]struct {
 		rules []string
@@ -245,6 +247,7 @@ var advisedWait = regexp.MustCompile(`Next: wait until ([^"<]+?), and then query
 
 // TestTheAdviceOnAnOverlapWorks follows the advice to a researcher whose cohort lacks one patient of a result.
 func TestTheAdviceOnAnOverlapWorks(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, minimum := range []string{"", "10"} {
 		testkit.At(t, ledgerStart.Add(time.Hour), func(t *testing.T) {
 			l := fsmtest.Keyed(t, fsmtest.Options{Patients: 4, Proofs: true})

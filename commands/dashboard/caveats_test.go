@@ -8,6 +8,7 @@ import (
 	"statnet/internal/disk"
 	"statnet/roles/querier/outcome"
 	"statnet/roles/querier/report"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/trends"
@@ -86,6 +87,7 @@ func TestAnOlderResultWarnsOnlyOfThePatientsWhoseRowsItGives(t *testing.T) {
 }
 
 func TestAResultNamesThePatientsWhomItOmits(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
 		id := keepDay(t, s, time.Now(), trends.Ward)
@@ -95,6 +97,7 @@ func TestAResultNamesThePatientsWhomItOmits(t *testing.T) {
 }
 
 func TestAPatientsPageHasTheDisclaimerOnceAndALineToSign(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		_, b := morning(t)
 		page := b.page("/patients/p-0002")

@@ -10,12 +10,14 @@ import (
 	"statnet/roles/querier/report/names"
 	"statnet/stat"
 	"statnet/test/days"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/trends"
 )
 
 func TestPagesShowAFAndSVT(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001", "p-0002")
 		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
@@ -39,6 +41,7 @@ func TestPagesShowAFAndSVT(t *testing.T) {
 
 // TestAFSinceYesterday: the patient has a pause on both days, so the number of findings does not change.
 func TestAFSinceYesterday(t *testing.T) {
+	level.SkipIfQuick(t)
 	const h = time.Hour
 	yesterday, today := episode{event.AtrialFibrillation, -8 * h, 6 * h, 100}, episode{event.AtrialFibrillation, 10 * h, 3 * h, 100}
 	for _, tt := range []struct {

@@ -15,6 +15,7 @@ import (
 	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -200,6 +201,7 @@ func TestResultsComparesTheRowsOfTheTable(t *testing.T) {
 }
 
 func TestATrendWithAGraverEventHasChanged(t *testing.T) {
+	level.SkipIfQuick(t)
 	pause, asystole := episode{event.Pause, -10 * time.Hour, 4 * time.Second, 0}, episode{event.Asystole, -10 * time.Hour, 19 * time.Second, 0}
 	for _, tt := range []struct {
 		then, now episode

@@ -13,12 +13,14 @@ import (
 	"statnet/roles/querier/report/names"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 	"statnet/test/testkit"
 )
 
 func TestTodayNamesThoseWhoHaveLeftWithinItsWindow(t *testing.T) {
+	level.SkipIfQuick(t)
 	start := time.UnixMilli(fsmtest.StartMS)
 	testkit.At(t, start.Add(30*time.Hour), func(t *testing.T) {
 		l := fsmtest.Keyed(t, fsmtest.Options{Approvals: 1})
@@ -83,6 +85,7 @@ func keepDayOf(t *testing.T, w *answeringWard, end time.Time, patients ...string
 }
 
 func TestAShortTrendsFindingOutlastsADischarge(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, ledgerHour(50), func(t *testing.T) {
 		w := wardAfterDischarge(t, 46, "p-0001", "p-0004")
 		keepDayOf(t, w, ledgerHour(26), "p-0001", "p-0004")
@@ -99,6 +102,7 @@ func TestAShortTrendsFindingOutlastsADischarge(t *testing.T) {
 }
 
 func TestHerLastDayDoesNotHideTheDaysBeforeIt(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, ledgerHour(100), func(t *testing.T) {
 		w := wardAfterDischarge(t, 70, "p-0001", "p-0004")
 		w.pauses["p-0001"] = ledgerHour(40)
@@ -118,6 +122,7 @@ func TestTodayNamesADoctorsOnlyPatientAfterHerDischarge(t *testing.T) {
 }
 
 func TestTheUnqueriedEndOfAnEarlierStayIsUncovered(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, ledgerHour(74), func(t *testing.T) {
 		l := fsmtest.Keyed(t, fsmtest.Options{Approvals: 1})
 		ward := fsmtest.NewWard(l, "p-0001", "p-0004")
@@ -196,6 +201,7 @@ func TestTheSheetOfADischargedPatientSendsNobodyToHerBed(t *testing.T) {
 }
 
 func TestADischargedPatientKeepsTheEventOfEachResult(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, ledgerHour(100), func(t *testing.T) {
 		w := wardAfterDischarge(t, 98, "p-0001", "p-0004")
 		for i, end := range []time.Duration{74, 98} {

@@ -8,6 +8,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/stat"
 	"statnet/test/days"
+	"statnet/test/level"
 	"statnet/test/testkit"
 	"statnet/test/trends"
 )
@@ -77,6 +78,7 @@ func pauseAllDay(d *days.Day) {
 }
 
 func TestAConfirmedEventExplainsOnlyItsOwnTime(t *testing.T) {
+	level.SkipIfQuick(t)
 	const calm = "Nothing new in 1 patient"
 	af := func(d *days.Day) {
 		d.AddEvent(event.AtrialFibrillation, 16*time.Hour, 8*time.Hour, 70)
@@ -124,6 +126,7 @@ func TestAConfirmedEventExplainsOnlyItsOwnTime(t *testing.T) {
 }
 
 func TestConfirmedPausesKeepTheirCountBesideANewEvent(t *testing.T) {
+	level.SkipIfQuick(t)
 	twoPauses := func(d *days.Day) {
 		d.AddEvent(event.Pause, time.Hour, 4*time.Second, 0)
 		d.AddEvent(event.Pause, 2*time.Hour, 4*time.Second, 0)
@@ -152,6 +155,7 @@ func TestConfirmedPausesKeepTheirCountBesideANewEvent(t *testing.T) {
 
 // A run above 180/min stays under "Review first" once it is confirmed.
 func TestEachReadingBelowConfirmedPausesNamesItsEvents(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		d := searchedDay(episode{vt, -time.Hour, 2 * time.Second, 190})
 		pauseAllDay(d)

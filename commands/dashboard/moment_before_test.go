@@ -94,6 +94,7 @@ func TestTheHourOfAFallNamesTheUrgentEventsOfTheHourBefore(t *testing.T) {
 }
 
 func TestTheHourBeforeFollowsReadingsAndRights(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		n := newNight(t, vtBeforeThree)
 		day := n.keepDay()
@@ -111,6 +112,7 @@ func TestTheHourBeforeFollowsReadingsAndRights(t *testing.T) {
 }
 
 func TestTheHourBeforeJoinsSeveralResults(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		n := newNight(t, vtBeforeThree, episode{event.Pause, three - 50*time.Minute, 4 * time.Second, 0})
 		n.keep(eightOClock.Add(three-30*time.Minute), 5*time.Hour) // it has only the VT
@@ -120,6 +122,7 @@ func TestTheHourBeforeJoinsSeveralResults(t *testing.T) {
 }
 
 func TestAnEventBeforeMidnightHasItsDay(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		n := newNight(t, episode{vt, -8*time.Hour - 8*time.Minute, 40 * time.Second, 180})
 		n.keepDay()
@@ -145,6 +148,7 @@ func TestTheHourOfAFallOpensOnItsHeadline(t *testing.T) {
 }
 
 func TestOnlyALostPatchReadsLikeOne(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		n := newNight(t)
 		page := n.page(n.fall(eightOClock.Add(twentyPastThree)))

@@ -10,12 +10,14 @@ import (
 
 	"statnet/ecg/synth"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/trends"
 )
 
 func TestTheECGOfAMomentIsQueriedForItsWholeHour(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, time.Date(2026, 12, 22, 8, 31, 0, 0, time.UTC), func(t *testing.T) {
 		w := newAnsweringWard(t, trendRule("course ecg", "p-0001"), trendRule("course", "p-0002"))
 		pause := time.Date(2026, 12, 22, 3, 12, 0, 0, time.UTC)
@@ -70,6 +72,7 @@ func TestThePageOpensOnTheNearestStrip(t *testing.T) {
 
 // A fall is noticed after its cause, and its time is rounded. Each minute of an hour is typed once.
 func TestPages2TheECGNearAFallHasTheMinutesBeforeIt(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		w := newAnsweringWard(t, trendRule("course ecg", "p-0001"))
 		var short []string

@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	"statnet/roles/querier/report/names"
+	"statnet/test/level"
 	"statnet/test/testkit"
 )
 
 // TestAwkwardNamesFiles opens Today with each case, applied to the ward's irregular patient.
 func TestAwkwardNamesFiles(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := filepath.Join("testdata", "names")
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)

@@ -16,6 +16,7 @@ import (
 
 	"statnet/internal/disk"
 	"statnet/roles/querier/report/names"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -108,6 +109,7 @@ func TestAnEntryOverrulesTheTableAndNeverRewritesIt(t *testing.T) {
 }
 
 func TestDamagedEntriesAreKeptAndConfirmNothing(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
 		dir := s.workspace.querier.Dir

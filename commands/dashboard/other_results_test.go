@@ -77,6 +77,7 @@ func keepPeriod(t *testing.T, s *server, from, to time.Duration, patients string
 }
 
 func TestAnHourOfECGHidesNothingOfTheHourBeforeIt(t *testing.T) {
+	level.SkipIfQuick(t)
 	const m = time.Minute
 	asystole, af := episode{event.Asystole, 24 * m, 19 * time.Second, 0}, episode{event.AtrialFibrillation, 5 * m, 10 * m, 110}
 	for name, tt := range map[string]struct {
@@ -105,6 +106,7 @@ func TestAnHourOfECGHidesNothingOfTheHourBeforeIt(t *testing.T) {
 }
 
 func TestALaterTrendKeepsTheEventsBeforeItAndTheRoundGoesOn(t *testing.T) {
+	level.SkipIfQuick(t)
 	const m = time.Minute
 	testkit.At(t, eightOClock.Add(5*time.Hour), func(t *testing.T) {
 		s, b := treating(t, "p-0001", "p-0002", "p-0003")
@@ -174,6 +176,7 @@ func TestAReadingOfAPartLeavesThatOfTheWhole(t *testing.T) {
 }
 
 func TestASilentGatewayLeavesWhatIsKnown(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		w := newAnsweringWard(t, trendRule("course", "p-0001 p-0002"))
 		w.pauses["p-0001"] = eightOClock.Add(-time.Hour)
@@ -234,6 +237,7 @@ func TestPatternsAreReviewedLikeEvents(t *testing.T) {
 }
 
 func TestAReportThatAnotherResultLeadsHasItsStrip(t *testing.T) {
+	level.SkipIfQuick(t)
 	for statistics, hasStrip := range map[string]bool{"course ecg": true, "course": false} {
 		t.Run(statistics, func(t *testing.T) {
 			testkit.At(t, eightOClock, func(t *testing.T) {

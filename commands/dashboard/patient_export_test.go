@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"statnet/roles/querier/report"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
 func TestAPatientsPageExportsHerAlone(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
 		b.saveName("p-0002", "name", "Test Name")
@@ -36,6 +38,7 @@ func TestAPatientsPageExportsHerAlone(t *testing.T) {
 }
 
 func TestAFaultOfTheNamesPutsNobodyElseOnHerPrintout(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
 		testkit.Write(t, filepath.Join(s.workspace.querier.Dir, "names.csv"), "patient,name\np-0003,Other A\np-0003,Other B\n")
@@ -47,6 +50,7 @@ func TestAFaultOfTheNamesPutsNobodyElseOnHerPrintout(t *testing.T) {
 }
 
 func TestAPatientIsCalledSyntheticOnlyIfAllAre(t *testing.T) {
+	level.SkipIfQuick(t)
 	for title, isKnown := range map[string]bool{"Synthetic patients: 10 of 10.": true, "Synthetic patients: 9 of 10.": false} {
 		testkit.At(t, eightOClock, func(t *testing.T) {
 			s, b := morning(t)

@@ -5,11 +5,13 @@ import (
 	"time"
 
 	"statnet/ecg/event"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
 func TestTheFirstSheetHasTheReading(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
 		keepEpisodes(t, s, episode{vt, -time.Hour, time.Minute, 180},

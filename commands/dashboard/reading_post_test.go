@@ -14,6 +14,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/synth"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/trends"
@@ -163,6 +164,7 @@ func withVTAndPauses(t *testing.T, test func(*testing.T, *answeringWard)) {
 }
 
 func TestEveryButtonStoresEveryNote(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct{ label, button, want string }{
 		{longPause, confirmed, "Pause: 1 confirmed, 1 not reviewed"},
 		{allPauses, notSo, "Pause: 2 not so"},
@@ -192,6 +194,7 @@ func TestANoteChangesNoVerdictAndNoOtherNote(t *testing.T) {
 }
 
 func TestANoteOnEventsTogetherKeepsEachVerdict(t *testing.T) {
+	level.SkipIfQuick(t)
 	withVTAndPauses(t, func(t *testing.T, w *answeringWard) {
 		w.openPage(first).click(allPauses, confirmed).click(shortPause, confirmed) // the second press withdraws one
 		next := w.openPage(first).write(allPauses, "beta blocker").click(allPauses, "Save note")
@@ -238,6 +241,7 @@ func TestOnlyTheReadingsInForceLeaveTheComputer(t *testing.T) {
 }
 
 func TestTheTimeThatWasAskedForStaysOnThePage(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		w := newAnsweringWard(t, trendRule("course ecg", "p-0001"))
 		seven := eightOClock.Add(-time.Hour)
@@ -293,6 +297,7 @@ func withHoursOfAnEpisode(t *testing.T, test func(t *testing.T, b *browser, day,
 }
 
 func TestANoteOnAnHourOutlastsTheReadingOfItsEpisode(t *testing.T) {
+	level.SkipIfQuick(t)
 	withHoursOfAnEpisode(t, func(t *testing.T, b *browser, day, early, late string) {
 		b.openPage(early).write(slow, "first fall").click(slow, "Save note")
 		b.openPage(day).write(slow, "beta blocker").click(slow, confirmed)
@@ -312,6 +317,7 @@ func TestANoteOnAnHourOutlastsTheReadingOfItsEpisode(t *testing.T) {
 }
 
 func TestANoteThatAVerdictRepeatsIsClearedOnEitherPage(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, isOnTheHour := range []bool{false, true} {
 		withHoursOfAnEpisode(t, func(t *testing.T, b *browser, day, early, _ string) {
 			b.openPage(day).write(slow, "Mrs Other").click(slow, confirmed)
@@ -327,6 +333,7 @@ func TestANoteThatAVerdictRepeatsIsClearedOnEitherPage(t *testing.T) {
 }
 
 func TestANoteFromASecondTabReplacesNoNoteThatItHasNotShown(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, label := range []string{theVT, allPauses} {
 		withVTAndPauses(t, func(t *testing.T, w *answeringWard) {
 			one := w.openPage(first).write(label, "draft").click(label, "Save note")

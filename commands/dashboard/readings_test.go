@@ -12,6 +12,7 @@ import (
 	"statnet/roles/querier/report/names"
 	"statnet/stat"
 	"statnet/test/days"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/trends"
@@ -19,6 +20,7 @@ import (
 
 // TestDangerousFindingsStayUp checks that names.csv and "not so" demote only the other findings.
 func TestDangerousFindingsStayUp(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
 		keepDay(t, s, time.Now(), trends.Holter)

@@ -16,6 +16,7 @@ import (
 	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/trends"
@@ -31,6 +32,7 @@ func keepReceipt(t *testing.T, s *server) string {
 }
 
 func TestAReceiptIsServedEvenIfNoVerifierSuppliesItsProofs(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
 		r := b.request(http.MethodGet, keepReceipt(t, s), nil)

@@ -32,6 +32,7 @@ func (b *browser) mustSay(text string, paths ...string) {
 
 // TestAResultIsDecodedOnce wipes the file in a way that the cache cannot see.
 func TestAResultIsDecodedOnce(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
 		id := keepDay(t, s, time.Now(), trends.Ward)
@@ -49,6 +50,7 @@ func TestAResultIsDecodedOnce(t *testing.T) {
 }
 
 func TestOnlyAChangedRowIsDrawnAgain(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
 		b.page("/")
@@ -71,6 +73,7 @@ func TestOnlyAChangedRowIsDrawnAgain(t *testing.T) {
 }
 
 func TestADamagedResultIsReportedUntilItIsRestored(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
 		keepDay(t, s, time.Now().Add(-24*time.Hour), trends.Ward)
@@ -103,6 +106,7 @@ func TestTheCacheIsBoundedAndForgetsErasedResults(t *testing.T) {
 
 // TestAnOlderResultOpensAfterItWasOnlyListed stores its trends as objects, as earlier releases did.
 func TestAnOlderResultOpensAfterItWasOnlyListed(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
 		id := keepDay(t, s, time.Now().Add(-24*time.Hour), trends.Ward)

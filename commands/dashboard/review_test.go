@@ -107,6 +107,7 @@ func (b *browser) shows(path, pattern string) {
 
 // TestAnArtefactMovesDownAlone: the two episodes of VF share an epoch.
 func TestAnArtefactMovesDownAlone(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
 		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
@@ -212,6 +213,7 @@ func TestUnlistedEventsAreNotDismissed(t *testing.T) {
 }
 
 func TestAReadingOfATachycardiaLeavesItsBurst(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
 		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
@@ -225,6 +227,7 @@ func TestAReadingOfATachycardiaLeavesItsBurst(t *testing.T) {
 }
 
 func TestReadingEventsTogetherKeepsSingleReadings(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
 		pauses := []episode{{event.Pause, -time.Minute, 6 * time.Second, 0}}
@@ -283,6 +286,7 @@ func TestAStaleFormChangesNothing(t *testing.T) {
 }
 
 func TestSimultaneousReadingsAreAllKept(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
 		var runs []episode

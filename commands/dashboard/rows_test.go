@@ -9,11 +9,13 @@ import (
 
 	"statnet/ecg/event"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
 func TestNextLeadsToThePatientsWhoNeedReview(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001", "p-0002", "p-0003", "p-0004", "p-0005", "p-0006")
 		pause := func(seconds time.Duration) episode { return episode{event.Pause, -time.Hour, seconds * time.Second, 0} }

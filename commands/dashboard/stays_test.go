@@ -16,6 +16,7 @@ import (
 	"statnet/roles/querier/report/names"
 	"statnet/stat"
 	"statnet/test/days"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -73,6 +74,7 @@ func TestOnlyAdjacentStaysOnTwoGatewaysAreAMove(t *testing.T) {
 }
 
 func TestOnlyTheListNamesThePatientsOfAWarning(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
 		dir := s.workspace.querier.Dir

@@ -9,6 +9,7 @@ import (
 
 	"statnet/config"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/trends"
@@ -16,6 +17,7 @@ import (
 
 // TestUnclearPauses checks that pauses in a disturbed signal rank last and name the possible cause.
 func TestUnclearPauses(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
 		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
@@ -43,6 +45,7 @@ func TestUnclearPauses(t *testing.T) {
 
 // TestWhyNoECG checks the reason for a missing ECG, with and without the right to see it.
 func TestWhyNoECG(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
 		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {

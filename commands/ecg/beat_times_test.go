@@ -25,6 +25,7 @@ func beatTimes(heading string, row func(i int, seconds float64) string) string {
 }
 
 func TestCoarseTimesOfBeatsAreDoubtful(t *testing.T) {
+	level.SkipIfQuick(t)
 	const unix = 1_709_632_800
 	tenths := func(seconds float64) float64 { return math.Round(10*seconds) / 10 }
 	clock := func(seconds float64, layout string) string {

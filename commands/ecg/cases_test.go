@@ -135,6 +135,7 @@ func TestMisleadingFiles(t *testing.T) {
 
 // A declaration outranks a guess in these files.
 func TestDeclaredFiles(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, want := range []fileCase{
 		{args: "emg.txt", refused: true, says: "another signal .EMG"},
 		{args: "rr_title_max.csv", intervals: 120, meanMS: 801.1},

@@ -63,6 +63,7 @@ func TestEveryOfferedCommandWorks(t *testing.T) {
 
 // TestWarningsAreInTheResult as well as on standard error.
 func TestWarningsAreInTheResult(t *testing.T) {
+	level.SkipIfQuick(t)
 	flat := written(t, "flat.csv", "ECG uV\n"+spikes(func(count int) string { return fmt.Sprint(count%3 - 1) }))
 	for _, command := range []string{"hrv", "events", "detect"} {
 		out, notes, err := execute(command, flat, "--rate", "250", "--output", "json")

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"statnet/ecg"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestDropoutsStayVisible(t *testing.T) {
+	level.SkipIfQuick(t)
 	sinus := strings.Repeat("790\n800\n810\n", 100)
 	for name, tt := range map[string]struct {
 		list    string

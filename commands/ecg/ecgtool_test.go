@@ -20,6 +20,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/ecgtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
@@ -315,6 +316,7 @@ func TestAFlatRecordHasNoHeartRate(t *testing.T) {
 }
 
 func TestSynthWithNoise(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := t.TempDir()
 	base, noisy := filepath.Join(dir, "clean"), filepath.Join(dir, "noisy")
 	mustRun(t, "synth", "--out", base, "--seconds", "480", "--rate", "130", "--seed", "2")

@@ -16,6 +16,7 @@ import (
 	"statnet/ecg/wfdb"
 	"statnet/internal/cli"
 	"statnet/test/ecgtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/rhythm/evaluate"
 	"statnet/test/testkit"
@@ -159,6 +160,7 @@ func TestEventsBesideUnreadTimesClaimNoCompleteness(t *testing.T) {
 }
 
 func TestARefusalNamesTheFaultOfTheTimes(t *testing.T) {
+	level.SkipIfQuick(t)
 	ecgAt := func(name string, timeOf func(i int) int) string {
 		var b strings.Builder
 		b.WriteString("time_ms,ecg\n")

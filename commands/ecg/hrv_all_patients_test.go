@@ -9,11 +9,13 @@ import (
 
 	"statnet/stat"
 	"statnet/test/ecgtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // TestAllIntervalsOfModelPatients compares four generated lists with values from exact arithmetic.
 func TestAllIntervalsOfModelPatients(t *testing.T) {
+	level.SkipIfQuick(t)
 	state := int64(1)
 	draw := func(n int64) int {
 		state = state * 48271 % 2147483647

@@ -7,11 +7,13 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // No sample is missing in these files, which a logger has stamped on arrival.
 func TestFilesWithLateTimes(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, want := range map[string][2]int{"ecg_late_rows.csv.gz": {49, 796}, "ecg_bursts.csv.gz": {23, 803}} {
 		out, notes, err := execute("hrv", testFile(name), "--output", "json")
 		must.OK(t, err)
@@ -26,6 +28,7 @@ func TestFilesWithLateTimes(t *testing.T) {
 
 // TestACautionIsInTheResult for a logger that stalls for a second, and loses half of that time.
 func TestACautionIsInTheResult(t *testing.T) {
+	level.SkipIfQuick(t)
 	sample := -1
 	path := written(t, "stall.csv", "time_ms,ecg\n"+spikes(func(count int) string {
 		if sample++; sample == 2600 {

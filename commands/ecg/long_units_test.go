@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"statnet/ecg/synth"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -26,6 +27,7 @@ func timedList(heading, format string, unit float64) string {
 }
 
 func TestTimesInMinutesOrHours(t *testing.T) {
+	level.SkipIfQuick(t)
 	heart, err := synth.New(synth.Config{RateMilliHz: 125_000, MeanMS: 830})
 	must.OK(t, err)
 	var samples strings.Builder

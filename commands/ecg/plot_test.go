@@ -13,6 +13,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/roles/querier/report/chart"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -136,6 +137,7 @@ func TestUnusedIntervalsDoNotCoverTheOthers(t *testing.T) {
 }
 
 func TestOnlyTheNameOfAnotherImageFormatIsRefused(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Chdir(t.TempDir())
 	mustRun(t, "synth", "--out", "s", "--seconds", "20")
 	for _, command := range []string{"hrv", "detect"} {

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"statnet/internal/cli"
+	"statnet/test/level"
 	"statnet/test/testkit"
 )
 
 func TestSynthPatientHasLabelledEctopyAndANight(t *testing.T) {
+	level.SkipIfQuick(t)
 	truth := func(start string) string {
 		dir := t.TempDir()
 		mustRun(t, "synth", "--out", filepath.Join(dir, "p"), "--seconds", "1800", "--rate", "100", "--rhythm", "vt", "--start", start)

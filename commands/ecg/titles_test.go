@@ -86,6 +86,7 @@ func TestNoTitleWithADurationChangesAResult(t *testing.T) {
 }
 
 func TestAHeadingThatMayNameNoUnitFollowsTheNumbers(t *testing.T) {
+	level.SkipIfQuick(t)
 	want := eventFigures(t, timedList("time,rr", "%.3f,%d", 1))
 	for name, text := range map[string]string{
 		"hr as the heart rate":    timedList("time_hr,hr,rr", "%.0f,72,%d", 1),
@@ -132,6 +133,7 @@ func TestAHeadingOfSignalAndTimeHoldsTimesIfTheyRise(t *testing.T) {
 
 // A faulty clock must not refuse a list whose times earlier releases ignored.
 func TestTimesBesideTheirSignalMayFall(t *testing.T) {
+	level.SkipIfQuick(t)
 	rows := strings.SplitAfter(timedList("RRI,RRI_Time", "%[2]d,%.3[1]f", 1), "\n")
 	withRow := func(row string) string { return strings.Join(slices.Insert(slices.Clone(rows), 100, row), "") }
 	for name, tt := range map[string]struct {

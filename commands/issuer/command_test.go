@@ -19,6 +19,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/operator/issuer"
 	"statnet/roles/operator/provision"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
@@ -98,6 +99,7 @@ func TestEnrollChecksItsFlags(t *testing.T) {
 
 // TestIssuerCommandNeedsAnIssuer checks the errors for a missing issuer section and for busy ports.
 func TestIssuerCommandNeedsAnIssuer(t *testing.T) {
+	level.SkipIfQuick(t)
 	taken := testkit.Listen(t).Addr().String()
 	for _, tt := range []struct {
 		command string

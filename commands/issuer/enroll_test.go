@@ -18,6 +18,7 @@ import (
 	"statnet/roles/node"
 	"statnet/roles/operator/issuer"
 	"statnet/roles/operator/provision"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
@@ -142,6 +143,7 @@ func TestEnroll(t *testing.T) {
 
 // The other roles that may join.
 func TestEnrollVerifierAndQuerier(t *testing.T) {
+	level.SkipIfQuick(t)
 	o := startOffice(t)
 	out, err := enrol(t, Request{Token: o.token(t, "verifier/v9"), Listen: "127.0.0.1:7109", RaftListen: "127.0.0.1:7209"})
 	must.OK(t, err)

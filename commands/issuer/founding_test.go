@@ -16,6 +16,7 @@ import (
 	"statnet/roles/node"
 	"statnet/roles/operator/founding"
 	"statnet/roles/operator/issuer"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -78,6 +79,7 @@ func reportOf(err error) string {
 }
 
 func TestTheIssuerServesAFounderThatReturnsLate(t *testing.T) {
+	level.SkipIfQuick(t)
 	file, dir := foundingFile(t), filepath.Join(testkit.PrivateDir(t), "res")
 	f, token, keyboard, done := coordinate(t, file)
 	_, _, err := statnet(t, "", "enroll", token, "--dir", dir)
@@ -106,6 +108,7 @@ func TestTheIssuerServesAFounderThatReturnsLate(t *testing.T) {
 }
 
 func TestAFileDoesNotSpendAnOrdinaryToken(t *testing.T) {
+	level.SkipIfQuick(t)
 	o := startOffice(t)
 	token := o.token(t, "querier/res").Text()
 	file := foundingFile(t)
@@ -123,6 +126,7 @@ func TestAFileDoesNotSpendAnOrdinaryToken(t *testing.T) {
 }
 
 func TestEnrollTellsOnlyAGatewayHowManyOfficersGrantAccess(t *testing.T) {
+	level.SkipIfQuick(t)
 	o := startOffice(t)
 	for path, want := range map[string]bool{"gateway/gw-9": true, "querier/dr-b": false} {
 		out, _, err := statnet(t, "", "enroll", o.token(t, path).Text(), "--dir", filepath.Join(testkit.PrivateDir(t), "new"))

@@ -13,6 +13,7 @@ import (
 	"statnet/roles/node/backup"
 	"statnet/roles/node/health"
 	"statnet/roles/operator/founding"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -65,6 +66,7 @@ func nodesIn(t *testing.T, file, shown string) []string {
 }
 
 func TestAMachineIsProtectedOnceAnotherHoldsItsKeys(t *testing.T) {
+	level.SkipIfQuick(t)
 	f, file, shown := foundWithQuerier(t)
 	must.Contains(t, shown, "127.0.0.1 will hold this machine's keys")
 	must.Contains(t, shown, "get "+backup.HeldName("res")+" from the data folder of op-a, and run: statnet restore res.age")
@@ -95,6 +97,7 @@ func TestAMachineIsProtectedOnceAnotherHoldsItsKeys(t *testing.T) {
 
 // A founding of statnet 0.11 has sealed no file.
 func TestBackupProtectsAMachineWithoutAFile(t *testing.T) {
+	level.SkipIfQuick(t)
 	f, file, _ := foundWithQuerier(t)
 	own := filepath.Join(f.Dir, "operator", "node.yaml")
 	for _, pattern := range []string{filepath.Join(filepath.Dir(file), "machine.*"), filepath.Join(f.Dir, "cluster", "*", "machine.*")} {
@@ -122,6 +125,7 @@ func TestBackupProtectsAMachineWithoutAFile(t *testing.T) {
 }
 
 func TestALaterMemberSealsItsKeys(t *testing.T) {
+	level.SkipIfQuick(t)
 	o := startOffice(t)
 	dir := filepath.Join(testkit.PrivateDir(t), "gw-9")
 	shown, _, err := statnet(t, "", "enroll", o.token(t, "gateway/gw-9").Text(), "--dir", dir)

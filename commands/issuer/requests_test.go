@@ -11,6 +11,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/host"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
@@ -28,6 +29,7 @@ func (o *office) waits(t *testing.T) []wire.JoinRequest {
 // TestATokenReachesTheIssuer creates a token from another folder than the issuer's, as with a
 // service, and checks that the node's request is filed with its patients.
 func TestATokenReachesTheIssuer(t *testing.T) {
+	level.SkipIfQuick(t)
 	o := startOffice(t)
 	elsewhere := testkit.Copy(t, filepath.Join(o.Dir, "op-1"))
 	must.OK(t, os.RemoveAll(filepath.Join(elsewhere, "data")))
@@ -71,6 +73,7 @@ func TestATokenReachesTheIssuer(t *testing.T) {
 // TestAVerifierTakesAnothersPlace checks that the replacing verifier's address comes with the
 // token, but only if a majority and a quorum remain without its predecessor.
 func TestAVerifierTakesAnothersPlace(t *testing.T) {
+	level.SkipIfQuick(t)
 	o := startOffice(t)
 	_, _, err := statnet(t, "", "token", "create", "--role", "verifier", "--id", "v5", "--replaces", "v1", "--config", filepath.Join(o.Dir, "op-1", "node.yaml"))
 	must.Equal(t, cli.CodeOf(err), cli.Usage)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"statnet/roles/node/backup"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/wardtest"
 	"statnet/wire"
@@ -28,6 +29,7 @@ func startOfficeThatReports(t *testing.T, report backup.Report) *office {
 }
 
 func TestTokenCreateWarnsOfDeposits(t *testing.T) {
+	level.SkipIfQuick(t)
 	then := time.Unix(1_800_000_000, 0)
 	current := backup.Report{Dir: "/mnt/nas", Saved: then, Deposits: map[string]time.Time{"gw-1": then, "gw-2": {}}}
 	for _, c := range []struct {

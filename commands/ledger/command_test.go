@@ -23,6 +23,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/operator/provision"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/released"
 	"statnet/test/testkit"
@@ -69,6 +70,7 @@ func TestLog(t *testing.T) {
 }
 
 func TestShow(t *testing.T) {
+	level.SkipIfQuick(t)
 	v, w := ward(t, fourRecords)
 	got := printed[Shown](t, w, "show", "3")
 	if got.Index != 3 || got.Type != "CUT" || got.Leaf != hex.EncodeToString(v.l.Leaves[3]) {
@@ -212,6 +214,7 @@ func TestProofOfOneRecord(t *testing.T) {
 // TestExportAfterAChangeOfVerifiers checks that the current verifiers are taken from the ledger,
 // and that a replaced key no longer counts.
 func TestExportAfterAChangeOfVerifiers(t *testing.T) {
+	level.SkipIfQuick(t)
 	v, w := ward(t, func(l *fsmtest.Ledger) {
 		list := l.VerifierList()
 		list[0].CosignKey = [32]byte(fsmtest.CosignKey("verifier/new").Public().(ed25519.PublicKey))

@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"statnet/internal/cli"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestAYearOfWatchingHasOneLineADay(t *testing.T) {
+	level.SkipIfQuick(t)
 	var all []Query
 	add := func(querier string, at time.Time, within string, plain bool) {
 		all = append(all, Query{Index: uint64(len(all)), Signer: querier, Summary: "course", Asked: at, Within: within, plainTrend: plain})

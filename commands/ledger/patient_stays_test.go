@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -43,6 +44,7 @@ func addGateway(l *fsmtest.Ledger) {
 
 // TestTheAccessLogCoversEveryStay follows a patient from gw-1 to gw-2, home, and back to gw-1.
 func TestTheAccessLogCoversEveryStay(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, days := range []uint64{0, 92} { // after 90 days the state has pruned the queries without a TALLY
 		var list []byte
 		v, w := ward(t, func(l *fsmtest.Ledger) {

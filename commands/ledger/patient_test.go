@@ -9,6 +9,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 )
 
 const day = 24 * 3600 * 1000 // ms
@@ -45,6 +46,7 @@ policy:
 
 // TestWhoHasAskedAboutAPatient checks that cohort membership at the time of the query counts.
 func TestWhoHasAskedAboutAPatient(t *testing.T) {
+	level.SkipIfQuick(t)
 	_, w := ward(t, asked)
 	gone := []string{"2026-11-18 11:10 by cohort ward-a no answer", "2027-02-18 11:10 by cohort ward-a yes", "2027-02-18 11:10 by name yes", "2027-02-19 11:10 by cohort ward-a still open"}
 	for _, tt := range []struct {
@@ -110,6 +112,7 @@ func TestWithinAnAnswer(t *testing.T) {
 // TestLogMarksIndividualLevelQueries checks that the same cohort query is marked once the querier
 // may name every patient.
 func TestLogMarksIndividualLevelQueries(t *testing.T) {
+	level.SkipIfQuick(t)
 	_, w := ward(t, func(l *fsmtest.Ledger) {
 		l.Keygen()
 		for _, named := range []string{"p-0001", "p-0001, p-0002, p-0003"} {

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -34,6 +35,7 @@ func TestAPatientHearsOfHerTrend(t *testing.T) {
 // TestTrendsInAPatientsLog checks that the log reads a trend's END and list, before and after the
 // state has pruned the query, and says "no" only if they show that.
 func TestTrendsInAPatientsLog(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, days := range []uint64{0, 92} {
 		var lists [][]byte
 		v, w := ward(t, func(l *fsmtest.Ledger) {

@@ -11,6 +11,7 @@ import (
 )
 
 func TestClinicMealsSendNoNotices(t *testing.T) {
+	level.SkipIfQuick(t)
 	random := rand.New(rand.NewPCG(1, 1))
 	between := func(a, b int) time.Duration { return time.Duration(a+random.IntN(b-a+1)) * minute }
 	var all []*resident
@@ -88,6 +89,7 @@ func TestClinicTheSummaryCountsOnlyThoseWhoAreWatched(t *testing.T) {
 }
 
 func TestClinicAVerySlowPatternNotifies(t *testing.T) {
+	level.SkipIfQuick(t)
 	block := beating(2*hour, func(at time.Duration) float64 {
 		if at > 70*minute {
 			return 60.0 / 22
@@ -98,6 +100,7 @@ func TestClinicAVerySlowPatternNotifies(t *testing.T) {
 }
 
 func TestARateAroundThirtySendsNoSeriesOfNotices(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		rates []int // of each half hour from 1:00
 		want  []string
@@ -118,6 +121,7 @@ func TestARateAroundThirtySendsNoSeriesOfNotices(t *testing.T) {
 }
 
 func TestADipDoesNotStandForALaterFall(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newWard(t)
 	w.happens("p-0001", event.Bradycardia, "1:00", 0, 90*minute, 32)
 	w.happens("p-0001", event.Bradycardia, "2:30", 0, 16*hour, 15)
@@ -130,6 +134,7 @@ func TestADipDoesNotStandForALaterFall(t *testing.T) {
 }
 
 func TestOneFailedRoundDoesNotEmptyTheSummary(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newWard(t)
 	w.runUntil("8:00")
 	w.down = true

@@ -63,6 +63,7 @@ func TestWhenASilenceIsReportedByDay(t *testing.T) {
 }
 
 func TestOneNoticeNamesAllWhoAreAwayWhenTheDayEnds(t *testing.T) {
+	level.SkipIfQuick(t)
 	var all []*resident
 	for i := range 30 {
 		all = append(all, living(absence{18*hour + 30*minute + time.Duration(i)*minute, 4 * hour, linkDown}))

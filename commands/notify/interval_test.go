@@ -48,6 +48,7 @@ func TestEveryIsFifteenOrFiveMinutes(t *testing.T) {
 }
 
 func TestInterimRoundsTellAFindingWithinEightMinutes(t *testing.T) {
+	level.SkipIfQuick(t)
 	for clock, want := range map[string]string{"1:15": "01:23", "1:19": "01:23", "1:20": "01:28", "1:25": "01:33"} {
 		w := newInterimWard(t)
 		w.happens("p-0001", vf, clock, 0, 20*second, 0)
@@ -57,6 +58,7 @@ func TestInterimRoundsTellAFindingWithinEightMinutes(t *testing.T) {
 }
 
 func TestADeferralLastsAsLongWithInterimRounds(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newInterimWard(t)
 	w.happens("p-0001", vf, "1:01", 0, 20*second, 0)
 	w.happens("p-0001", vf, "1:06", 0, 20*second, 0)
@@ -182,6 +184,7 @@ func TestAGatewayThatIsAlwaysTenMinutesLateStaysWatched(t *testing.T) {
 }
 
 func TestAnOutageIsToldAndCaughtUpAlikeAtBothIntervals(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, every := range intervals {
 		w := newWard(t)
 		w.restartWith(every)
@@ -252,6 +255,7 @@ func (w *ward) endanger(random *rand.Rand, until time.Time) (evident map[string]
 }
 
 func TestEveryDangerIsToldOnceAndInTimeWhileTheIntervalChanges(t *testing.T) {
+	level.SkipIfQuick(t)
 	seeds := uint64(2)
 	if level.Long {
 		seeds = 100

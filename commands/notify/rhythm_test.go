@@ -72,6 +72,7 @@ func TestWhatNotifies(t *testing.T) {
 }
 
 func TestAVTThatEndsWithTheSignalNotifies(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newWard(t)
 	w.happens("p-0001", vt, "2:05", 0, 10*second, 200)
 	w.happens("p-0001", event.SignalLost, "2:05", 10*second, 3*hour, 0)
@@ -117,6 +118,7 @@ func TestALossOfSignalAfterAnUrgentEvent(t *testing.T) {
 }
 
 func TestALossOfSignalThatTurnsIntoArtefactNotifies(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newWard(t)
 	w.happens("p-0001", event.Pause, "2:01", 0, 4*second, 0)
 	w.happens("p-0001", event.SignalLost, "2:01", 6*second, 54*second, 0)
@@ -126,6 +128,7 @@ func TestALossOfSignalThatTurnsIntoArtefactNotifies(t *testing.T) {
 }
 
 func TestALossOfSignalHasAGradeOfItsOwn(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newWard(t)
 	w.happens("p-0001", event.Pause, "1:20", 0, 6*second, 0)
 	w.happens("p-0001", event.Pause, "2:01", 0, 6*second, 0) // alone, it would wait for six hours
@@ -176,6 +179,7 @@ func TestAnEpisodeIsGradedByItsWorstFiveMinutes(t *testing.T) {
 }
 
 func TestDeferral(t *testing.T) {
+	level.SkipIfQuick(t)
 	type happening struct {
 		kind  event.Kind
 		clock string
@@ -214,6 +218,7 @@ func TestOneRoundHasOneNotice(t *testing.T) {
 }
 
 func TestTheQueriesDoNotDependOnFindings(t *testing.T) {
+	level.SkipIfQuick(t)
 	quiet, ill := newWard(t), newWard(t)
 	ill.happens("p-0001", vf, "2:01", 0, minute, 0)
 	ill.happens("p-0002", event.Pause, "3:00", -2*second, 8*second, 0)
@@ -226,6 +231,7 @@ func TestTheQueriesDoNotDependOnFindings(t *testing.T) {
 }
 
 func TestTheDailySummary(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newWard(t)
 	w.known = map[string]bool{"p-0002": true}
 	w.happens("p-0001", event.Pause, "2:01", 0, 4*second, 0)
@@ -255,6 +261,7 @@ func TestAGatewayThatWasAwayIsCaughtUpOnce(t *testing.T) {
 }
 
 func TestMissingTime(t *testing.T) {
+	level.SkipIfQuick(t)
 	for reason, want := range map[fsm.Reason][]string{
 		fsm.DataLost:        nil,
 		fsm.Erased:          nil,
@@ -298,6 +305,7 @@ func TestAWardThatIsDownFromTheStart(t *testing.T) {
 }
 
 func TestAnAdmissionWithoutAGrantIsReported(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newWard(t)
 	w.runUntil("2:00")
 	w.config.Gateways[0].Patients = append(w.config.Gateways[0].Patients, "p-0004")
@@ -386,6 +394,7 @@ func TestTheWatchLeavesTheDoctorsTheirBudget(t *testing.T) {
 }
 
 func TestAPatientIsWatchedAgainOnceHerBudgetIsRaised(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newWard(t)
 	w.happens("p-0003", vf, "5:05", 0, minute, 0)
 	w.runUntil("2:00")

@@ -100,6 +100,7 @@ func TestASpentBudgetIsToldFromOtherFailures(t *testing.T) {
 }
 
 func TestATrendThatIsEmptyForGoodIsAResult(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, reason := range []string{receipt.MissingData, "declined_no_data", string(fsm.Erased), stat.NotAdmitted} {
 		w := newWard(t)
 		w.inject(emptying(reason, "p-0001"))

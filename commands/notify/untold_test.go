@@ -9,6 +9,7 @@ import (
 	"statnet/config"
 	"statnet/ecg/event"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -24,6 +25,7 @@ func (s *simulation) expectNotice(from, until, text string) {
 }
 
 func TestUntoldSignalEndsAfterAnUrgentEvent(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		kind   event.Kind
 		length time.Duration
@@ -43,6 +45,7 @@ func TestUntoldSignalEndsAfterAnUrgentEvent(t *testing.T) {
 }
 
 func TestUntoldTheMeanOfAnEpisodeHidesItsWorstPart(t *testing.T) {
+	level.SkipIfQuick(t)
 	for kind, rate := range map[event.Kind][2]int{event.Bradycardia: {38, 22}, event.Tachycardia: {155, 230}} {
 		t.Run(kind.String(), func(t *testing.T) {
 			w := newWard(t)
@@ -57,6 +60,7 @@ func TestUntoldTheMeanOfAnEpisodeHidesItsWorstPart(t *testing.T) {
 }
 
 func TestUntoldAnotherKindDefersHeartBlock(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newWard(t)
 	w.happens("p-0001", event.Asystole, "1:20", 0, 10*minute, 0) // the strap is taken off for washing
 	w.happens("p-0001", event.Pause, "2:05", 0, 9*second, 0)
@@ -65,6 +69,7 @@ func TestUntoldAnotherKindDefersHeartBlock(t *testing.T) {
 }
 
 func TestUntoldFastVTJustUnder30Seconds(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newWard(t)
 	for i := range time.Duration(20) { // 25 s of every 30, for ten minutes
 		w.happens("p-0001", vt, "2:01", i*30*second, 25*second, 220)
@@ -73,6 +78,7 @@ func TestUntoldFastVTJustUnder30Seconds(t *testing.T) {
 }
 
 func TestUntoldASmallBudgetElsewhereEndsTheWatch(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newWard(t)
 	w.runUntil("2:00")
 	w.config.Policy = append(w.config.Policy, config.Rule{Querier: "dr-b", Patients: []string{"p-0003"}, Budget: 100})
@@ -91,6 +97,7 @@ func TestUntoldAFailedRoundIsNotRepeated(t *testing.T) {
 }
 
 func TestOnlyAFindingIsUrgentForAQuerier(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newWard(t)
 	w.happens("p-0001", vf, "2:05", 0, minute, 0)
 	w.runUntil("9:00")
@@ -99,6 +106,7 @@ func TestOnlyAFindingIsUrgentForAQuerier(t *testing.T) {
 }
 
 func TestANoticeFromHoursAgoDoesNotCoverTheEndOfTheSignal(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newWard(t)
 	w.happens("p-0001", event.Bradycardia, "2:01", 0, 5*hour, 30)
 	w.happens("p-0001", event.SignalLost, "7:01", 2*second, 10*hour, 0)
@@ -107,6 +115,7 @@ func TestANoticeFromHoursAgoDoesNotCoverTheEndOfTheSignal(t *testing.T) {
 }
 
 func TestASignalThatEndsInNoiseIsALoss(t *testing.T) {
+	level.SkipIfQuick(t)
 	for gap, want := range map[time.Duration][]string{stat.MaxLossGap: {"02:18 1 patient has a new finding"}, stat.MaxLossGap + second: nil} {
 		w := newWard(t)
 		w.happens("p-0001", vt, "2:06", 0, 25*second, 170)

@@ -12,12 +12,14 @@ import (
 
 	"statnet/ecg/event"
 	"statnet/roles/querier/report"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
 // TestAKillAtAnyStepLosesNothing restarts the watch from the file that each step of the round has left.
 func TestAKillAtAnyStepLosesNothing(t *testing.T) {
+	level.SkipIfQuick(t)
 	for step, want := range map[string]int{"during the query": 1, "before the post": 1, "after the post": 2, "after the round": 1} {
 		t.Run(step, func(t *testing.T) {
 			w := newWard(t)
@@ -142,6 +144,7 @@ func TestALongOutageOfTheChannelKeepsTheNewestNotices(t *testing.T) {
 }
 
 func TestADamagedStateIsReportedAndReplaced(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, text := range []string{"", `{"version":1,"pend`, "null", `{"version":1,"patients":{"p-0001":null}}`} {
 		w := newWard(t)
 		testkit.Write(t, w.file, text)

@@ -16,6 +16,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
@@ -110,6 +111,7 @@ func (w policyLedger) queryOver(hours uint64) *record.Query {
 
 // TestTheTreatingDoctorIsNeverTrimmed follows a patient through two stays.
 func TestTheTreatingDoctorIsNeverTrimmed(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newPolicyLedger(t, treating)
 	for _, step := range []struct {
 		amendment
@@ -157,6 +159,7 @@ func TestEachCommandNamesTheNextStep(t *testing.T) {
 
 // TestThePreviewWarns also checks each warning of a loss, and its absence, against the ledger.
 func TestThePreviewWarns(t *testing.T) {
+	level.SkipIfQuick(t)
 	const loses = "! dr-a loses individual-level results about cohort ward-a, because the querier may not name "
 	const stay = "! a discharge erases nothing: results about earlier times include p-0006 until the data is erased on gw-3"
 	const kept = "! dr-a may query p-0006 by name until 2027-02-17T00:00:00Z, only about admission 1: at gw-3, from the start of the ledger to this discharge"
@@ -196,6 +199,7 @@ func TestThePreviewWarns(t *testing.T) {
 
 // TestASuspendedGatewaysPatientsDoNotCount revokes the right to a patient for whom no gateway is asked.
 func TestASuspendedGatewaysPatientsDoNotCount(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newPolicyLedger(t, treating)
 	a := w.AnswerRecord(w.Ask(w.queryOver(1)), "gateway/gw-3")
 	b := *a
@@ -210,6 +214,7 @@ func TestASuspendedGatewaysPatientsDoNotCount(t *testing.T) {
 // TestReadmissionElsewhereCostsTheDoctorNothing checks a patient who returns to another cohort, and is still
 // in past windows of the former one.
 func TestReadmissionElsewhereCostsTheDoctorNothing(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, access := range []time.Duration{0, defaultAccess} {
 		w := newPolicyLedger(t, treating)
 		w.do(dischargePatient("p-0006", access))
@@ -222,6 +227,7 @@ func TestReadmissionElsewhereCostsTheDoctorNothing(t *testing.T) {
 }
 
 func TestWhichRulesNameANewPatient(t *testing.T) {
+	level.SkipIfQuick(t)
 	const a = "querier: dr-a, statistics: [mean], "
 	for name, tt := range map[string]struct {
 		rules []string
@@ -256,6 +262,7 @@ func TestWhichRulesNameANewPatient(t *testing.T) {
 }
 
 func TestTheLastPatientLeaves(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newPolicyLedger(t, treating, "querier: dr-b, statistics: [mean], cohorts: [room-1], min_cohort: 1")
 	w.do(dischargePatient("p-0001", defaultAccess))
 	changes := w.do(dischargePatient("p-0002", defaultAccess)).Changes
@@ -307,6 +314,7 @@ func TestWrongAmendmentsAreNamed(t *testing.T) {
 
 // TestAnotherOperatorComesFirst checks that neither of two simultaneous changes is lost.
 func TestAnotherOperatorComesFirst(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, operator := range ids("op-1 op-2") { // the first change is op-1's
 		t.Run(operator, func(t *testing.T) { admitSecond(t, "operator/"+operator) })
 	}
@@ -399,6 +407,7 @@ func TestAGatewayLeavesThePolicyItsEnd(t *testing.T) {
 }
 
 func TestAmendmentsKeepThePolicysEnd(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newPolicyLedger(t, treating)
 	from := uint64(w.State.LedgerTime() / 1000)
 	w.Must("operator/op-1", w.PolicyOf(record.PolicyBody{Seq: 2, Document: documentText(w.State.Cluster()), From: from, To: from + 3600}))

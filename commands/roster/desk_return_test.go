@@ -3,10 +3,12 @@ package roster
 import (
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestAReturnCountsAMoveAsPartOfItsAdmission(t *testing.T) {
+	level.SkipIfQuick(t)
 	h := newPatchHome(t, oneOfficer, treating)
 	again := admissionOf("p-0010", 2)
 	again.IsReturn = true

@@ -9,10 +9,12 @@ import (
 	"statnet/config"
 	"statnet/roles/node/health"
 	"statnet/roles/node/numbered"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestTheSummaryOfAnOrdinaryStayHasNoWarning(t *testing.T) {
+	level.SkipIfQuick(t)
 	h := newPatchHome(t, oneOfficer, treating)
 	treats := []Reader{{ID: "dr-a", ECG: true}}
 	for _, step := range []struct {
@@ -57,6 +59,7 @@ func TestTheSummaryHidesNothingThatItDoesNotCover(t *testing.T) {
 }
 
 func TestAnEmptyWardStartsAgainWithTheRemainingStatistics(t *testing.T) {
+	level.SkipIfQuick(t)
 	h := newPatchHome(t, oneOfficer, treating)
 	h.edit(func(c *config.Cluster) {
 		c.Cohorts = append(c.Cohorts, config.Cohort{ID: cohortAll, Patients: patientIDs(c)})

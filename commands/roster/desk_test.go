@@ -14,6 +14,7 @@ import (
 	"statnet/roles/node/health"
 	"statnet/roles/node/numbered"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -56,6 +57,7 @@ func (h *patchHome) mustSign(shown *Change, officer string, wantInForce bool) {
 }
 
 func TestTheDeskShowsWhatTheCommandDoes(t *testing.T) {
+	level.SkipIfQuick(t)
 	h := newPatchHome(t, oneOfficer, treating)
 	for _, step := range []struct {
 		Request
@@ -82,6 +84,7 @@ func TestTheDeskShowsWhatTheCommandDoes(t *testing.T) {
 }
 
 func TestTwoAdmissionsUnderOnePseudonymAreNoSwap(t *testing.T) {
+	level.SkipIfQuick(t)
 	h := newPatchHome(t, oneOfficer, treating)
 	first, second := h.preview(admissionOf("p-0010", 1)), h.preview(admissionOf("p-0010", 2))
 	h.mustSign(first, "dpo-1", true)
@@ -111,6 +114,7 @@ func TestTheDeskChecksAgainWhenItSigns(t *testing.T) {
 }
 
 func TestOfficersSignInTurnAtTheDesk(t *testing.T) {
+	level.SkipIfQuick(t)
 	h := newPatchHome(t, fsmtest.Options{Approvals: 2}, treating)
 	shown := h.preview(admissionOf("p-0010", 1))
 	h.mustSign(shown, "dpo-1", false)
@@ -138,6 +142,7 @@ func TestOfficersSignInTurnAtTheDesk(t *testing.T) {
 }
 
 func TestOnlyTheLedgersRefusalReopensASignedChange(t *testing.T) {
+	level.SkipIfQuick(t)
 	h := newPatchHome(t, oneOfficer, treating)
 	shown := h.preview(admissionOf("p-0010", 1))
 	for _, tt := range []struct {
@@ -158,6 +163,7 @@ func TestOnlyTheLedgersRefusalReopensASignedChange(t *testing.T) {
 }
 
 func TestACopyOfTheLedgerThatIsBehindDecidesNothing(t *testing.T) {
+	level.SkipIfQuick(t)
 	h := newPatchHome(t, oneOfficer, treating)
 	h.mustRun(dischargePatient("p-0001", 0))
 	signed, unsigned := h.preview(admissionOf("p-0010", 1)), h.preview(admissionOf("p-0011", 2))
@@ -184,6 +190,7 @@ func TestTheKeysOfAStoredChangeStay(t *testing.T) {
 }
 
 func TestTheDeskWarnsOfECGThatWasNotTicked(t *testing.T) {
+	level.SkipIfQuick(t)
 	for statistics, want := range map[string]int{"[course, ecg]": 1, "[course]": 0} {
 		h := newPatchHome(t, oneOfficer, strings.Replace(treating, "[mean]", statistics, 1))
 		r := admissionOf("p-0010", 1)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 )
 
 // TestAGrantWarnsOfDischargedPatients releases the mean of six patients to dr-a, and then proposes
@@ -37,6 +38,7 @@ policy: [{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], p
 // TestAGrantWarnsOfResultsAboutALostCohort checks a querier who has results about a cohort that she may
 // no longer query.
 func TestAGrantWarnsOfResultsAboutALostCohort(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newPolicyLedger(t, "querier: dr-a, statistics: [mean], cohorts: [ward-a]")
 	w.Run(w.queryOver(1))
 	w.do(revokeRights(grant{Querier: "dr-a"}))
@@ -51,6 +53,7 @@ func TestAGrantWarnsOfResultsAboutALostCohort(t *testing.T) {
 // TestAGrantWarnsOfReadersOfFormerMembers checks a querier who has no result of her own, and may query a
 // cohort about whose former members another querier has one.
 func TestAGrantWarnsOfReadersOfFormerMembers(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newPolicyLedger(t, "querier: dr-a, statistics: [mean], cohorts: [ward-a], min_cohort: 2", "querier: dr-b, statistics: [mean], cohorts: [ward-a], min_cohort: 2")
 	id := w.Ask(w.queryOver(1))
 	w.Must("verifier/v1", w.TallyRecord(id, "gateway/gw-3")) // of p-0005 and p-0006

@@ -9,6 +9,7 @@ import (
 
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -61,6 +62,7 @@ func rightsOf(rules ...config.Rule) map[right]int {
 
 // TestGrantAndRevokeChangeExactlyTheirRights compares random sequences with a set of single rights.
 func TestGrantAndRevokeChangeExactlyTheirRights(t *testing.T) {
+	level.SkipIfQuick(t)
 	r := rand.New(rand.NewPCG(3, 4))
 	s := fsmtest.New(t, fsmtest.Options{}).State
 	c := *fsmtest.ClusterOf(t, fsmtest.Options{})

@@ -13,6 +13,7 @@ import (
 	"statnet/roles/node/health"
 	"statnet/roles/node/numbered"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -131,6 +132,7 @@ func TestThePreviewNamesECGThroughAnExistingRule(t *testing.T) {
 }
 
 func TestReturningAPatchNeedsNoReport(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, a := range map[string]amendment{"discharge": dischargePatient("p-0010", defaultAccess), "none": admitWith("p-0010", "gw-1", numbered.None)} {
 		t.Run(name, func(t *testing.T) {
 			h := newPatchHome(t, oneOfficer, treating)
@@ -145,6 +147,7 @@ func TestReturningAPatchNeedsNoReport(t *testing.T) {
 
 // TestALoanIsRefusedWithItsCause tries to lend patch 1, which is first in the reports, to p-0001 at gw-1.
 func TestALoanIsRefusedWithItsCause(t *testing.T) {
+	level.SkipIfQuick(t)
 	type reports = []health.Patch
 	first := func(change func(*health.Patch)) func(reports) reports {
 		return func(r reports) reports { change(&r[0]); return r }
@@ -199,6 +202,7 @@ func TestAnUnconfirmedLoanIsNotCalledDone(t *testing.T) {
 }
 
 func TestALoanIsNoCohort(t *testing.T) {
+	level.SkipIfQuick(t)
 	h := newPatchHome(t, oneOfficer, treating)
 	h.mustRun(admitWith("p-0010", "gw-1", 1))
 	for a, want := range map[*amendment]string{
@@ -220,6 +224,7 @@ func TestALoanIsNoCohort(t *testing.T) {
 func ptr[T any](v T) *T { return &v }
 
 func TestAnEditedDocumentNamesEachPatchWhoseWearerChanges(t *testing.T) {
+	level.SkipIfQuick(t)
 	lend := func(id string, patients ...string) func(*config.Cluster) {
 		return func(c *config.Cluster) {
 			if h, ok := c.Cohort(id); ok {

@@ -4,10 +4,12 @@ import (
 	"testing"
 
 	"statnet/config"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestARuleWeakerThanTheResearchRulesIsWarnedOf(t *testing.T) {
+	level.SkipIfQuick(t)
 	const study = "querier: dr-a, statistics: [mean], cohorts: [ward-a], min_cohort: 12, purpose: research"
 	const advice = ") is weaker than the research rules on cohort ward-a; for a researcher, grant with --purpose research --min-cohort 12 --grain 1h"
 	ward := ids("ward-a")

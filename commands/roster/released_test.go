@@ -12,6 +12,7 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/roles/node/numbered"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/released"
 	"statnet/test/testkit"
@@ -40,6 +41,7 @@ func (storedCopy) Until(context.Context, func(*fsm.State) bool) error { return c
 // TestAReleasedDesksProposalIsCompleted opens an admission that one of two officers has signed at the desk of 4ae13a3c. This
 // build must show it as that page did, and the second signature must make it a POLICY that the ledger accepts.
 func TestAReleasedDesksProposalIsCompleted(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := filepath.Join(released.Unpack(t, "../../testdata/released-4ae13a3c-no-proofs.tar.gz"), "cluster")
 	cluster, err := config.ReadCluster(filepath.Join(dir, "cluster.yaml"))
 	must.OK(t, err)

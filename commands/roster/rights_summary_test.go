@@ -6,10 +6,12 @@ import (
 	"unicode/utf8"
 
 	"statnet/internal/cli"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestGrantAndRevokeLeadWithASentence(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := newPolicyLedger(t, treating)
 	first, ecg := ids("p-0001"), ids("ecg")
 	for _, step := range []struct {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"statnet/config"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/wire"
 )
@@ -25,6 +26,7 @@ func (h *patchHome) rulesNaming(querier, patient string) (out []config.Rule) {
 }
 
 func TestAnAdmissionAtTheDeskGivesEveryWatchOnlyTheTrend(t *testing.T) {
+	level.SkipIfQuick(t)
 	h := newPatchHome(t, oneOfficer, treating)
 	for _, id := range ids("watch watch-east watchman") {
 		h.addQuerier(id)
@@ -50,6 +52,7 @@ func TestAnAdmissionAtTheDeskGivesEveryWatchOnlyTheTrend(t *testing.T) {
 }
 
 func TestEveryCommandThatAdmitsIncludesTheWatch(t *testing.T) {
+	level.SkipIfQuick(t)
 	joining := asks("gateway/gw-1", func(j *wire.JoinRequest) { j.Patients = ids("p-0010") })
 	for name, a := range map[string]amendment{
 		"patient admit":                admitPatient("p-0010", "gw-1", nil, ids("dr-a")),
@@ -70,6 +73,7 @@ func TestEveryCommandThatAdmitsIncludesTheWatch(t *testing.T) {
 }
 
 func TestARepeatedAdmissionRestoresAWatchOnlyIfAsked(t *testing.T) {
+	level.SkipIfQuick(t)
 	h := newPatchHome(t, oneOfficer, treating)
 	h.addQuerier("watch")
 	lines := h.mustRun(admitPatient("p-0010", "gw-1", nil, nil)).Changes

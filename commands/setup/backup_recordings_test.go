@@ -48,6 +48,7 @@ func finishImport(t *testing.T, n *config.Node) {
 }
 
 func TestABackupOfUnfinishedFilesSaysThatItLacksThem(t *testing.T) {
+	level.SkipIfQuick(t)
 	n := fileGateway(t)
 	out, _, err := run(t, "backup", "gw-1.age", "--config", n.File)
 	must.OK(t, err)

@@ -18,6 +18,7 @@ import (
 	"statnet/internal/host"
 	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -93,6 +94,7 @@ func TestNoBackupWithoutTheNewestCertificate(t *testing.T) {
 
 // TestBackupHasTheRenewedCertificate checks the one file that is taken from the data directory.
 func TestBackupHasTheRenewedCertificate(t *testing.T) {
+	level.SkipIfQuick(t)
 	folder := filepath.Join(write(t), "gw-1")
 	chain := testkit.Read(t, folder, "node.pem")
 	hasRun(t, folder, pki.RenewedFile, string(chain))
@@ -125,6 +127,7 @@ func TestAWardsVerifierIsBackedUpWithTheWard(t *testing.T) {
 // TestBackupsThatCannotBe checks that an existing file is not overwritten,
 // and a damaged backup is not partly restored.
 func TestBackupsThatCannotBe(t *testing.T) {
+	level.SkipIfQuick(t)
 	ward := write(t)
 	folder := filepath.Join(ward, "gw-1")
 	file, passphrase := backedUp(t, folder)
@@ -174,6 +177,7 @@ func TestBackupNamesThePatchesToPairAgain(t *testing.T) {
 
 // TestARestoreIsRepeatedUntilItHasTheRecordings also covers an installation that was cut off before its node.yaml.
 func TestARestoreIsRepeatedUntilItHasTheRecordings(t *testing.T) {
+	level.SkipIfQuick(t)
 	folder := filepath.Join(write(t), "gw-1")
 	must.OK(t, backup.NewKey().Save(filepath.Join(folder, backup.DepositKeyFile)))
 	file, passphrase := backedUp(t, folder)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"statnet/internal/cli"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -25,6 +26,7 @@ queriers: [{id: dr-a}]
 `
 
 func TestInitWarnsOfARecordingThatTheGatewayWillNotFind(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := t.TempDir()
 	testkit.Write(t, filepath.Join(dir, "100.hea"), "")
 	testkit.Write(t, filepath.Join(dir, "ecg.csv"), "")
@@ -79,6 +81,7 @@ func TestTheLinesThatValidateProposesEndItsWarning(t *testing.T) {
 }
 
 func TestTheFaultModelOfOneComputerComesWithAWarning(t *testing.T) {
+	level.SkipIfQuick(t)
 	for text, isShared := range map[string]bool{oneComputer: true, fmt.Sprintf(firstWard, "100"): false} {
 		dir := filepath.Join(t.TempDir(), "ward")
 		for _, args := range [][]string{{"init", "-f", testkit.Write(t, dir+".yaml", text), dir}, {"config", "validate", filepath.Join(dir, "cluster.yaml")}} {

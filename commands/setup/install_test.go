@@ -14,6 +14,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/nodeconfig"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -72,6 +73,7 @@ func TestInstall(t *testing.T) {
 }
 
 func TestOnlyANodeThatHasJoinedLaterAwaitsApproval(t *testing.T) {
+	level.SkipIfQuick(t)
 	for isLate, want := range map[bool]string{false: "statnet-gateway is running", true: "statnet-gateway is running, and joins the cluster as soon as it is approved"} {
 		folder := filepath.Join(write(t), "gw-1")
 		if isLate {

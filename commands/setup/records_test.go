@@ -73,6 +73,7 @@ func requireSaid(t *testing.T, out string, texts ...string) {
 }
 
 func TestADoctorsBackupBringsBackHerRecords(t *testing.T) {
+	level.SkipIfQuick(t)
 	const contents = "your readings and notes, the patients' names, and 2 queries"
 	folder, file := practisingDoctor(t), filepath.Join(t.TempDir(), "dr-a.age")
 	out, _, err := run(t, "backup", file, "--config", filepath.Join(folder, "node.yaml"))
@@ -89,6 +90,7 @@ func TestADoctorsBackupBringsBackHerRecords(t *testing.T) {
 }
 
 func TestADoctorsBackupRestoresFromAPipe(t *testing.T) {
+	level.SkipIfQuick(t)
 	file, passphrase := backedUp(t, practisingDoctor(t))
 	content, to, scratch := testkit.Read(t, file), newDisk(t), t.TempDir()
 	t.Setenv("TMPDIR", scratch)
@@ -106,6 +108,7 @@ func TestADoctorsBackupRestoresFromAPipe(t *testing.T) {
 }
 
 func TestAFolderThatIsASymbolicLinkIsBackedUp(t *testing.T) {
+	level.SkipIfQuick(t)
 	link := filepath.Join(t.TempDir(), "link")
 	must.OK(t, os.Symlink(practisingDoctor(t), link))
 	file, passphrase := backedUp(t, link)
@@ -142,6 +145,7 @@ func TestARepeatedRestoreAddsRecordsAndOverwritesNone(t *testing.T) {
 }
 
 func TestARestoreKeepsNewerEnteredNamesAndSaysSo(t *testing.T) {
+	level.SkipIfQuick(t)
 	folder := practisingDoctor(t)
 	must.OK(t, os.Remove(filepath.Join(folder, "data", "names.csv")))
 	file, passphrase := backedUp(t, folder)
@@ -157,6 +161,7 @@ func TestARestoreKeepsNewerEnteredNamesAndSaysSo(t *testing.T) {
 }
 
 func TestADoctorHearsWhatHerFileLacks(t *testing.T) {
+	level.SkipIfQuick(t)
 	file, passphrase := backedUp(t, filepath.Join(write(t), "dr-a"))
 	out, err := restoreTo(file, passphrase, newDisk(t))
 	must.OK(t, err)

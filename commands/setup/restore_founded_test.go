@@ -57,6 +57,7 @@ func restoreWith(t *testing.T, f backupFile, named string) (string, error) {
 }
 
 func TestTheNodesOfAFoundedMachineReturnToItsFolder(t *testing.T) {
+	level.SkipIfQuick(t)
 	files := foundedMachine(t, "s1", "gw-1", "op-1")
 	for id, named := range map[string]string{"s1": "", "gw-1": "study/cluster/gw-1/node.yaml", "op-1": ""} {
 		advice, err := restoreWith(t, files[id], named)
@@ -73,6 +74,7 @@ func TestTheNodesOfAFoundedMachineReturnToItsFolder(t *testing.T) {
 }
 
 func TestAnotherMachinesNodeStaysOutOfTheFolder(t *testing.T) {
+	level.SkipIfQuick(t)
 	file := foundedMachine(t, "s1")["s1"]
 	must.OK(t, os.Remove("study/operator"))
 	must.OK(t, os.Symlink("cluster/op-b", "study/operator")) // s1 belongs to hospital a
@@ -84,6 +86,7 @@ func TestAnotherMachinesNodeStaysOutOfTheFolder(t *testing.T) {
 }
 
 func TestARestoreKeepsOutOfAnotherNodesPlace(t *testing.T) {
+	level.SkipIfQuick(t)
 	file := foundedMachine(t, "s1")["s1"]
 	_, err := restoreWith(t, file, "study/cluster/s2/node.yaml")
 	must.Equal(t, cli.CodeOf(err), cli.Usage)
@@ -110,6 +113,7 @@ func TestAGatewayWithOnlyFilesImportsThemAgain(t *testing.T) {
 }
 
 func TestAVerifierReturnsAsTheManualSays(t *testing.T) {
+	level.SkipIfQuick(t)
 	for verifiers, want := range map[int]string{1: "it cannot return", 3: "every other verifier must be running"} {
 		w, err := provision.Write(filepath.Join(t.TempDir(), "c"), provision.Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: verifiers, BasePort: 1})
 		must.OK(t, err)
@@ -149,6 +153,7 @@ func TestARestoreGoesToTheFolderOfConfig(t *testing.T) {
 }
 
 func TestANodeWithAnExpiredCertificateIsInstalledAndToldTheRemedy(t *testing.T) {
+	level.SkipIfQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		w, err := provision.Write(filepath.Join(t.TempDir(), "c"), provision.Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1, BasePort: 1, Validity: time.Hour})
 		must.OK(t, err)

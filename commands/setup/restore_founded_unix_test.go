@@ -7,10 +7,12 @@ import (
 	"syscall"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestRootRestoresAFoundedNodeForTheFoldersOwner(t *testing.T) {
+	level.SkipIfQuick(t)
 	if os.Geteuid() != 0 {
 		t.Skip("only root can give a file away")
 	}

@@ -256,6 +256,7 @@ func TestAFileThatDoesNotOpenTheDepositsIsRefused(t *testing.T) {
 
 // TestTheNewestFileCompletesACardWhoseStoreIsMovedAway follows the manual on a card that was installed where the file's was.
 func TestTheNewestFileCompletesACardWhoseStoreIsMovedAway(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, to := newDepositWard(t), newDisk(t)
 	testkit.Write(t, filepath.Join(w.card, nodeconfig.InstalledFile), to.dir)
 	keyless := w.backUpAsReleased("1a")
@@ -278,6 +279,7 @@ func TestTheNewestFileCompletesACardWhoseStoreIsMovedAway(t *testing.T) {
 }
 
 func TestARestoreCorrectsACardThatAStartHasFoundOutdated(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, to := newDepositWard(t), newDisk(t)
 	old := w.backUp("1a")
 	old.requireRestores(t, to, "1a", old.path)
@@ -299,6 +301,7 @@ func TestARestoreCorrectsACardThatAStartHasFoundOutdated(t *testing.T) {
 }
 
 func TestAPatchThatTheOldFileCannotServeIsLeftOutAndNamed(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, to := newDepositWard(t), newDisk(t)
 	old := w.backUp("1a")
 	assign(t, w.card, "1b 2a")

@@ -70,6 +70,7 @@ func TestTheBackupHasOnlyTheComputersKeys(t *testing.T) {
 }
 
 func TestAnAbsentOrForeignFolderGetsNoBackup(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, nas := trialWard(t), t.TempDir()
 	_, err := backUp(w, filepath.Join(nas, "missing"))
 	must.Equal(t, cli.CodeOf(err), cli.Usage)
@@ -92,6 +93,7 @@ func TestAnAbsentOrForeignFolderGetsNoBackup(t *testing.T) {
 }
 
 func TestLostKeysAreSavedAgainOnTheWardsOwnDisk(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, nas := trialWard(t), t.TempDir()
 	_, err := backUp(w, nas)
 	must.OK(t, err)
@@ -104,6 +106,7 @@ func TestLostKeysAreSavedAgainOnTheWardsOwnDisk(t *testing.T) {
 }
 
 func TestAnotherWardsKeysStayEvenWithoutItsMark(t *testing.T) {
+	level.SkipIfQuick(t)
 	nas := t.TempDir()
 	_, err := backUp(trialWard(t), nas)
 	must.OK(t, err)
@@ -156,6 +159,7 @@ func awaitFor(t *testing.T, k *collector, answer string) error {
 }
 
 func TestARestoreWaitsForTheNewestRoster(t *testing.T) {
+	level.SkipIfQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		l := fsmtest.Keyed(t, fsmtest.Options{Gateways: 2})
 		l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Added: []record.Member{fsmtest.Member("gateway/gw-9")}}))

@@ -89,6 +89,7 @@ func (s *editedStudy) expect(patches string, says ...string) {
 }
 
 func TestAStudyTakesLateAndReplacedFiles(t *testing.T) {
+	level.SkipIfQuick(t)
 	s := newEditedStudy(t)
 	file := s.o.file
 	s.expect(asAtFirst)
@@ -146,6 +147,7 @@ func TestAResearchRuleThatIsGrantedLaterMakesAStudy(t *testing.T) {
 }
 
 func TestAFaultyFileChangesNoPatchAndStopsNoNode(t *testing.T) {
+	level.SkipIfQuick(t)
 	for says, edit := range map[string][2]string{
 		"queriesr":                             {"queriers", "queriesr"},
 		"it describes other.example":           {"home.example", "other.example"},
@@ -194,6 +196,7 @@ func TestAnOutdatedFileUndoesNothing(t *testing.T) {
 }
 
 func TestACorrectedPseudonymLeavesNoPatchBehind(t *testing.T) {
+	level.SkipIfQuick(t)
 	s := newEditedStudy(t)
 	s.edit(s.o.file, "patient: b", "patient: c")
 	s.expect("a a.txt 2019, c b.txt 0001", "the patches of c are taken", "the patches of b are removed")
@@ -208,6 +211,7 @@ func TestALatePatchTakesNoOtherPatientsID(t *testing.T) {
 }
 
 func TestAFoundedStudyKeepsTrueDatesOnItsMachine(t *testing.T) {
+	level.SkipIfQuick(t)
 	o, recording := describeAlone(t, config.CeremonyAuto)
 	testkit.Write(t, o.file, strings.Replace(string(testkit.Read(t, o.file)), "a.txt", "a.txt, start: 2019-03-14T09:00:00Z", 1)+"queriers: [{id: res, host: 127.0.0.1}]\npolicy: ["+researchRule+"]\n")
 	must.OK(t, found(t.Context(), o, quiet()))

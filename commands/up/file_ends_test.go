@@ -14,6 +14,7 @@ import (
 	"statnet/roles/node"
 	"statnet/roles/node/health"
 	"statnet/roles/node/nodeconfig"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -100,6 +101,7 @@ func TestAFileThatIsGoneNeedsItsLastHeartbeats(t *testing.T) {
 }
 
 func TestUpKeepsTheEndsCurrent(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, change := range map[string]func(t *testing.T, gatewayFile string){
 		"erased": func(t *testing.T, gatewayFile string) {
 			_, err := nodeconfig.RemovePatches(gatewayFile, "p-0001")

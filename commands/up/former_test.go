@@ -18,6 +18,7 @@ import (
 	"statnet/roles/node/backup"
 	"statnet/roles/operator/provision"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -54,6 +55,7 @@ func answerAs(t *testing.T, w *ward, id, address string) {
 }
 
 func TestARestoreBesideTheRunningWardIsRefused(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, id := range []string{"v3", "op-1"} {
 		w, addresses := wardOnOwnPorts(t)
 		nas := t.TempDir()
@@ -74,6 +76,7 @@ func TestARestoreBesideTheRunningWardIsRefused(t *testing.T) {
 }
 
 func TestOnlyThisWardsCertificateStopsARestore(t *testing.T) {
+	level.SkipIfQuick(t)
 	w, addresses := wardOnOwnPorts(t)
 	former, err := w.formerComputer(backup.Folder{})
 	must.OK(t, err)
@@ -89,6 +92,7 @@ func TestOnlyThisWardsCertificateStopsARestore(t *testing.T) {
 }
 
 func TestAMovedWardIsLookedForAtItsLastAddress(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := trialWard(t)
 	must.OK(t, w.setHost("ward.home.example"))
 	former, err := w.formerComputer(backup.Folder{})

@@ -8,10 +8,12 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/health"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestAFoundedMachineNamesItsMissingNodes(t *testing.T) {
+	level.SkipIfQuick(t)
 	o, _ := foundAlone(t, config.CeremonyManual)
 	w, _, err := open(t, o)
 	must.OK(t, err)

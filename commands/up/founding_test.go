@@ -13,6 +13,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/gateway"
 	"statnet/roles/node/nodeconfig"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -51,6 +52,7 @@ func commandsOf(nodes []localNode) (commands []string) {
 }
 
 func TestAFoundedMachineRunsTheNodesWhoseFoldersItHas(t *testing.T) {
+	level.SkipIfQuick(t)
 	o, _ := foundAlone(t, config.CeremonyManual)
 	w, _, err := open(t, o)
 	must.OK(t, err)
@@ -71,6 +73,7 @@ func TestAFoundedMachineRunsTheNodesWhoseFoldersItHas(t *testing.T) {
 }
 
 func TestOnlyAFirstStartWithProofsNeedsEveryFile(t *testing.T) {
+	level.SkipIfQuick(t)
 	o, recording := foundAlone(t, config.CeremonyAuto)
 	w, _, err := open(t, o)
 	must.OK(t, err)
@@ -91,6 +94,7 @@ func TestOnlyAFirstStartWithProofsNeedsEveryFile(t *testing.T) {
 }
 
 func TestAFoundingRefusesFlagsThatItsFileDoesNotShow(t *testing.T) {
+	level.SkipIfQuick(t)
 	founded, _ := foundAlone(t, config.CeremonyManual)
 	fresh := t.TempDir()
 	for flag, o := range map[string]options{
@@ -106,6 +110,7 @@ func TestAFoundingRefusesFlagsThatItsFileDoesNotShow(t *testing.T) {
 }
 
 func TestOnlyACoordinatorWithAGatewayStaysInTheForeground(t *testing.T) {
+	level.SkipIfQuick(t)
 	o, _ := foundAlone(t, config.CeremonyManual)
 	must.Equal(t, o.needsForeground(t.TempDir()), true)
 	stored := options{file: testkit.Write(t, filepath.Join(t.TempDir(), "ward.yaml"), `version: 1
@@ -145,6 +150,7 @@ func TestTheFirstQueriesOfAFoundedCluster(t *testing.T) {
 }
 
 func TestAnEditedFileOfAFoundedClusterNamesTheGatewaysSettings(t *testing.T) {
+	level.SkipIfQuick(t)
 	o, _ := foundAlone(t, config.CeremonyManual)
 	w, _, err := open(t, o)
 	must.OK(t, err)

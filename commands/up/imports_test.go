@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"statnet/roles/node/health"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestUpWaitsBrieflyForAFreshReportOfEachFile(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, tt := range map[string]struct {
 		state     string
 		age, want time.Duration

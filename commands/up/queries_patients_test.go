@@ -82,6 +82,7 @@ func TestAFoundedClusterPrintsItsQueriesOfPatients(t *testing.T) {
 }
 
 func TestPooledResearchGetsTheAdviceOnce(t *testing.T) {
+	level.SkipIfQuick(t)
 	for policy, want := range map[string]int{"[" + researchRule + ", " + researchRule + "]": 1, "[" + patientsRule + ", " + clinicalRule + "]": 0} {
 		w, _, err := open(t, createStudy(t, policy, ""))
 		must.OK(t, err)

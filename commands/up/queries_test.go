@@ -126,6 +126,7 @@ func TestThePrintedQueriesCoverEveryRecording(t *testing.T) {
 }
 
 func TestALaterStartPrintsQueriesOfTheSameRecordings(t *testing.T) {
+	level.SkipIfQuick(t)
 	const day = 24 * time.Hour
 	testkit.At(t, pastNoon(50), func(t *testing.T) {
 		o := createStudy(t, "["+clinicalRule+"]", "")
@@ -139,6 +140,7 @@ func TestALaterStartPrintsQueriesOfTheSameRecordings(t *testing.T) {
 }
 
 func TestAFolderOfRelease09GetsItsTimesFromTheFiles(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, pastNoon(50), func(t *testing.T) {
 		o := createStudy(t, "["+strings.Replace(clinicalRule, ", course", "", 1)+"]", "kind: rr, file: l.txt, start: 2026-11-20T12:25:00Z") // as 0.9 dates it
 		mark := filepath.Join(o.dir, nodeconfig.ClusterDir, nodeconfig.ResearchMark)
@@ -191,6 +193,7 @@ func TestAQueryBeginsNoEarlierThanLateProofs(t *testing.T) {
 }
 
 func TestADoctorsWindowInAStudyFollowsTheReports(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, pastNoon(50), func(t *testing.T) {
 		var reports []health.Patch
 		for _, patient := range strings.Split("abcdefghijkl", "") {
@@ -204,6 +207,7 @@ func TestADoctorsWindowInAStudyFollowsTheReports(t *testing.T) {
 }
 
 func TestAnImportThatHasKeptAnOldDateGetsAWindow(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, pastNoon(50), func(t *testing.T) {
 		o := createStudy(t, "["+researchRule+"]", "kind: rr, file: l.txt, start: 2026-06-01T09:00:00Z")
 		must.Equal(t, printed(t, o, time.Now(), reportOf("l", "failed: no such file")...), []string{"res: variance --cohort all"})

@@ -11,6 +11,7 @@ import (
 
 	"statnet/chain"
 	"statnet/roles/node/health"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -56,6 +57,7 @@ func TestANodeThatRestartsAgainAndAgainMakesNoProgress(t *testing.T) {
 }
 
 func TestTheWaitForTheBackupDoesNotCountReading(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, c := range map[string]struct {
 		reading, round, want time.Duration
 		isCurrent            bool

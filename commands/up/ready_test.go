@@ -8,10 +8,12 @@ import (
 	"statnet/config"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/operator/provision"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestUpPrintsTheShortQueryOnlyWhereItWorks(t *testing.T) {
+	level.SkipIfQuick(t)
 	if exists(filepath.Join(nodeconfig.SystemDir, "node.yaml")) {
 		t.Skip("this machine's own node is found before any ward")
 	}

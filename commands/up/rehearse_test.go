@@ -112,6 +112,7 @@ func describeTree(t *testing.T, dir string) (entries []string) {
 }
 
 func TestReleasedBackupPassesARehearsal(t *testing.T) {
+	level.SkipIfQuick(t)
 	withDrill(t, func(d *drill) {
 		testkit.Write(d, filepath.Join(d.scratch, originalFile), "the folder of a running ward")
 		unlock, err := lock(d.scratch)
@@ -220,6 +221,7 @@ func (w onLine) Write(p []byte) (int, error) {
 
 // TestARehearsalPutsNoKeyOnADisk looks at what kill -9 would leave, and then interrupts the rehearsal.
 func TestARehearsalPutsNoKeyOnADisk(t *testing.T) {
+	level.SkipIfQuick(t)
 	withDrill(t, func(d *drill) {
 		ctx, interrupt := context.WithCancel(d.Context())
 		defer interrupt()
@@ -257,6 +259,7 @@ func TestARehearsalDeletesOnlyAbandonedFolders(t *testing.T) {
 }
 
 func TestARehearsalLeavesTheWardItsDiskSpace(t *testing.T) {
+	level.SkipIfQuick(t)
 	withDrill(t, func(d *drill) {
 		folder, _ := d.folder()
 		one, err := folder.RebuiltBytes()
@@ -278,6 +281,7 @@ func TestARehearsalLeavesTheWardItsDiskSpace(t *testing.T) {
 }
 
 func TestARehearsalNeedsTheProofKeys(t *testing.T) {
+	level.SkipIfQuick(t)
 	withDrill(t, func(d *drill) {
 		w, err := restoreKeys(d.Context(), options{restore: d.nas, answers: strings.NewReader(d.passphrase)}, testkit.PrivateDir(d), &console{err: io.Discard})
 		must.OK(d, err)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"statnet/internal/cli"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/released"
 	"statnet/test/testkit"
@@ -28,6 +29,7 @@ func withDigestedDrill(t *testing.T, test func(*drill)) {
 
 // TestReleasedDigestsPassARehearsal expects what the release's own rehearsal said of the computer and the gateway.
 func TestReleasedDigestsPassARehearsal(t *testing.T) {
+	level.SkipIfQuick(t)
 	withDigestedDrill(t, func(d *drill) {
 		said, err := d.rehearse(d.Context(), io.Discard)
 		must.OK(d, err)
@@ -50,6 +52,7 @@ func TestAReleasedDigestRevealsAnAlteredDeposit(t *testing.T) {
 }
 
 func TestAReleasedCopyRepairsTheKeys(t *testing.T) {
+	level.SkipIfQuick(t)
 	withDigestedDrill(t, func(d *drill) {
 		file := d.find("keys.age")[0]
 		want := testkit.Read(d, file)

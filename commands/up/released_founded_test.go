@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/released"
 	"statnet/test/testkit"
@@ -14,6 +15,7 @@ import (
 
 // TestAReleasedFoundedStudyOpens opens each hospital's folder of 2e14dd07, an hour after the founding.
 func TestAReleasedFoundedStudyOpens(t *testing.T) {
+	level.SkipIfQuick(t)
 	root := released.Unpack(t, "../../testdata/released-2e14dd07-founded-no-proofs.tar.gz")
 	recording := regexp.MustCompile(`/srv/statnet-0.11/founded/\S+\.txt`)
 	for hospital, want := range map[string][]string{

@@ -13,6 +13,7 @@ import (
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -58,6 +59,7 @@ func TestNoKeyIsMadeForAMissingRecording(t *testing.T) {
 }
 
 func TestAnEditedFileIsNeverIgnoredSilently(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, patch := range []string{undatedList, "source: {kind: synth, history: 1h}"} {
 		o := options{dir: t.TempDir(), file: studyFile(t, patch)}
 		_, _, err := open(t, o)

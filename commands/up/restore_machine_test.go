@@ -40,6 +40,7 @@ func (m sealedMachine) restoreInto(t *testing.T, dir string) (string, error) {
 }
 
 func TestAFoundedMachineReturnsWithoutItsRecordings(t *testing.T) {
+	level.SkipIfQuick(t)
 	m, dir := sealMachine(t, ""), testkit.PrivateDir(t)
 	must.OK(t, os.Remove(m.recording))
 	said, err := m.restoreInto(t, dir)
@@ -79,6 +80,7 @@ func TestARestoreAddsOnlyTheMissingNodes(t *testing.T) {
 }
 
 func TestKeysThatGoToAStickAreNotSealed(t *testing.T) {
+	level.SkipIfQuick(t)
 	m, dir := sealMachine(t, testkit.PrivateDir(t)), testkit.PrivateDir(t)
 	_, err := m.restoreInto(t, dir)
 	must.OK(t, err)
@@ -86,6 +88,7 @@ func TestKeysThatGoToAStickAreNotSealed(t *testing.T) {
 }
 
 func TestARehearsalTestsThePaper(t *testing.T) {
+	level.SkipIfQuick(t)
 	m := sealMachine(t, "")
 	var said testkit.Log
 	m.answers = strings.NewReader(strings.ToUpper(m.passphrase) + "\n")

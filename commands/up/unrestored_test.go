@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	"statnet/config"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestARestoreNamesWhatItHasNotBroughtBack(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := trialWard(t)
 	operator, err := w.openOperator()
 	must.OK(t, err)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -54,6 +55,7 @@ func (o outage) check(t *testing.T, gaps int, missing time.Duration, dated bool)
 }
 
 func TestSamplesKeepTheirTimeThroughAnOutage(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, p := range []Profile{builtin(t, "statnet-patch"), builtin(t, "polar-pmd"), builtin(t, "movesense-gsp"), builtin(t, "healthypi-v4"), seqOnly(16)} {
 		for _, o := range outages() {
 			t.Run(p.ID+" "+o.String(), func(t *testing.T) {

@@ -193,6 +193,7 @@ func TestADropoutThatBeginsInAQRSComplexIsAGap(t *testing.T) {
 
 // A converter that lacks a sample writes the lowest count, whatever the range is, and also into a clipped ECG.
 func TestMarksForMissingSamplesStayGaps(t *testing.T) {
+	level.SkipIfQuick(t)
 	const hz = 250
 	uv := synthesise(t, synth.Config{RateMilliHz: hz * 1000, Seed: 3, WanderUV: -1}, 30)
 	for i := range uv {

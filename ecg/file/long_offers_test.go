@@ -75,18 +75,21 @@ func TestAnOfferThatFailsLateNamesTheLine(t *testing.T) {
 }
 
 func TestALongFileOffersEachSectionByItsNumber(t *testing.T) {
+	level.SkipIfQuick(t)
 	night := hearts(1, 2*table.ExcerptSize, longCell, "")
 	_, err := openContent(t, "Recorded at home\n\nFirst\n"+night+"\nNotes\nnone\n\nSecond\n"+night+"\nThird\n"+night, Options{})
 	must.Equal(t, offeredColumns(t, err), []string{"1@1", "1@2", "1@3"})
 }
 
 func TestAColumnThatBeginsLateIsOffered(t *testing.T) {
+	level.SkipIfQuick(t)
 	above := strings.ReplaceAll(hearts(2, 1, "%d", ";"), "\n", ";\n")
 	_, err := openContent(t, above+hearts(3, 2*table.ExcerptSize, "%d", ";"), Options{Column: "pulse"})
 	must.Equal(t, slices.Contains(offeredColumns(t, err), "3"), true)
 }
 
 func TestAnEarlyFaultOfALaterSectionHasItsLineNumber(t *testing.T) {
+	level.SkipIfQuick(t)
 	samples := linesOf("", 100, func(i int) string { return fmt.Sprint(i%50 - 25) })
 	above := "[Notes]\n" + strings.Repeat("#\n", table.ExcerptSize) + "[ECG]\n" + samples
 	_, err := openContent(t, above+"8l2\n"+strings.Repeat(samples, 9), Options{})

@@ -25,6 +25,7 @@ var rareLayouts = []uint64{1563, 1565, 1587, 2081, 2206, 3772}
 // TestReadingIsRightOrRefused writes a known series in random layouts. No file may give
 // a wrong result, and the user must be able to get the right one from a refused file.
 func TestReadingIsRightOrRefused(t *testing.T) {
+	level.SkipIfQuick(t)
 	rounds := uint64(120)
 	if level.Long {
 		rounds = 1000

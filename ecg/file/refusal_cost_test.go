@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"statnet/ecg/table"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -98,6 +99,7 @@ func offersOf(t testing.TB, err error) []table.Reading {
 }
 
 func TestARefusalReadsAtMostTwiceAsMuchAsItsFirstOffer(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, content := range refusedFiles(t, 300_000, longCell) {
 		t.Run(name, func(t *testing.T) {
 			var read int64

@@ -66,6 +66,7 @@ func TestARateThatLaterTimesContradictIsRefused(t *testing.T) {
 }
 
 func TestLateOrLostRowsContradictNoRate(t *testing.T) {
+	level.SkipIfQuick(t)
 	rng := rand.New(rand.NewPCG(1, 2))
 	for name, timeOf := range map[string]func(float64) float64{
 		"a short backlog":         func(s float64) float64 { return max(s, 4+s/5) },
@@ -92,6 +93,7 @@ func TestLateOrLostRowsContradictNoRate(t *testing.T) {
 }
 
 func TestARateThatIsTooLowIsNotOverruledInSilence(t *testing.T) {
+	level.SkipIfQuick(t)
 	timed := stampedECG(t, 12, func(s float64) float64 { return s * 250 / 80 })
 	for name, text := range map[string]string{
 		"times":             timed,
@@ -122,6 +124,7 @@ func intervalsBeside(layout string) string {
 }
 
 func TestTimesThatAreNotReadGetACaution(t *testing.T) {
+	level.SkipIfQuick(t)
 	for layout, isRead := range map[string]bool{
 		"02-01-2006 15:04:05": false, "02.01.06 15:04:05": false, "2006-01-02 15:04": false, "15:04": false, "20060102T150405": false, "Mon Jan 2 15:04:05 2006": false,
 		"2006-01-02 15:04:05": true, "02/01/2006 15:04:05": true, "02/01/2006 3:04:05 PM": true,
@@ -147,6 +150,7 @@ func TestTimesThatAreNotReadGetACaution(t *testing.T) {
 }
 
 func TestRowsOfOtherKindsAreNoSamples(t *testing.T) {
+	level.SkipIfQuick(t)
 	samples := synthesiseECG(t, 250, 20)
 	for name, tt := range map[string]struct {
 		label, extra string // of a sample that does not begin a packet, and the row behind every fifth

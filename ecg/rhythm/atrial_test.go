@@ -11,6 +11,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/event"
 	"statnet/ecg/rhythm"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -65,6 +66,7 @@ func list(t testing.TB, h *heart, phase time.Duration) (r result) {
 }
 
 func TestAFIsFoundWhereverTheEpochEnds(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, seconds := range []int{40, 400} {
 		h := resting().irregular(withoutP, 110, seconds).rest()
 		want := found{af, 60, float64(60 + seconds), 2.5, 110}
@@ -169,6 +171,7 @@ func FuzzIntervalAnalyzer(f *testing.F) {
 }
 
 func TestSupraventricularEctopy(t *testing.T) {
+	level.SkipIfQuick(t)
 	bigeminy, gradual := resting(), resting()
 	for i := range 30 {
 		bigeminy.beat(ectopicP, 600, 1).beat(normal, 1100, 1)

@@ -13,6 +13,7 @@ import (
 	"statnet/ecg/synth"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -69,6 +70,7 @@ func TestEventsDoNotDependOnWhereEpochsEnd(t *testing.T) {
 }
 
 func TestEverySamplingRateFindsTheSame(t *testing.T) {
+	level.SkipIfQuick(t)
 	h := resting().beat(ventricular, 550, 1).beat(normal, 1450, 1).rest().beat(ventricular, 400, 5).rest().beat(normal, 5000, 1).rest()
 	for _, hz := range []int64{100, 125, 256, 1000} {
 		r := patch{hz: hz}.record(t, h)
@@ -97,6 +99,7 @@ func TestAnEscapeBeatDoesNotTurnAsystoleIntoLostSignal(t *testing.T) {
 }
 
 func TestAsystoleBecomesLostSignalAfterAnHour(t *testing.T) {
+	level.SkipIfQuick(t)
 	for name, h := range map[string]*heart{
 		"live baseline": resting().fibrillate(40).wait(3_900_000),
 		"flat line":     resting().fibrillate(40).replace(3900, constant(0)),
@@ -136,6 +139,7 @@ func TestAPatchOnATableHasNoAsystole(t *testing.T) {
 }
 
 func TestALongVTNeverBecomesTheDominantBeat(t *testing.T) {
+	level.SkipIfQuick(t)
 	before := patch{}.record(t, resting()).state
 	r := patch{state: before}.record(t, new(heart).rhythm(ventricular, 130, 960))
 	r.expect(t, found{event.VentricularTachycardia, 0, 960, 3, 130})

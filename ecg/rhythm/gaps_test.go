@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"statnet/ecg/event"
+	"statnet/test/level"
 )
 
 // scaled returns a shape with a percentage of its height.
@@ -41,6 +42,7 @@ func expectAll(t *testing.T, scenarios map[string]scenario, kinds ...event.Kind)
 }
 
 func TestAGapIsComparedWithThePatientsOwnBeats(t *testing.T) {
+	level.SkipIfQuick(t)
 	small, blocked := scaled(normal, 14), []wave{{0, 100, 700}}
 	pause := []found{{event.Pause, 60, 66, .1, 0}}
 	expectAll(t, map[string]scenario{
@@ -53,6 +55,7 @@ func TestAGapIsComparedWithThePatientsOwnBeats(t *testing.T) {
 }
 
 func TestPacingSpikesAreBeatsOnlyWithCapture(t *testing.T) {
+	level.SkipIfQuick(t)
 	spike := []wave{{-80, 8, 3000}, {-70, 8, -1200}} // as an amplifier's low-pass leaves it
 	with := func(waves []wave) []wave { return slices.Concat(spike, waves) }
 	paced, needle := with(ventricular), []wave{{0, 20, 1200}}

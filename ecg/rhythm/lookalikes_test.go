@@ -9,6 +9,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -19,6 +20,7 @@ func oscillating(hz float64) *heart {
 }
 
 func TestAnOscillatingAmplifierIsArtefact(t *testing.T) {
+	level.SkipIfQuick(t)
 	for hz, want := range map[float64]event.Kind{
 		8:  event.VentricularFibrillation,
 		14: event.Artefact,

@@ -38,6 +38,7 @@ func (h *heart) shake(from, to int) *heart {
 }
 
 func TestTremorIsArtefactWhereverTheEpochEnds(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, bound := range []float64{58, 66, 84, 140} {
 		r := patch{phase: time.Duration((300 - bound) * float64(time.Second))}.record(t, resting().rest().rest().shake(60, 85))
 		r.expect(t, found{event.Artefact, 60, 85, 3, 0})

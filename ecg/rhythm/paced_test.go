@@ -4,10 +4,12 @@ import (
 	"testing"
 
 	"statnet/test/ecgtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestPacedBeatsAreNotVentricular(t *testing.T) {
+	level.SkipIfQuick(t)
 	// sinus returns a sinus rhythm, and wide such a rhythm that n wide beats interrupt.
 	sinus := func(rr int) *heart { return new(heart).beat(normal, rr, 100) }
 	wide := func(sinusRR, rr, n int) *heart {

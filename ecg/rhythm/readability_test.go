@@ -9,10 +9,12 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/rhythm"
 	"statnet/ecg/synth"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 func TestTheReadabilityAnalyzerOmitsOnlyRatesAndAtrialRhythms(t *testing.T) {
+	level.SkipIfQuick(t)
 	const hz = 125
 	var x []int32
 	for _, r := range []synth.Rhythm{synth.AF, synth.Pause, synth.Flat, "vt", synth.Tachy} {

@@ -7,9 +7,11 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/event"
 	"statnet/ecg/rhythm"
+	"statnet/test/level"
 )
 
 func TestARunIsJudgedAsAWhole(t *testing.T) {
+	level.SkipIfQuick(t)
 	const vt = event.VentricularTachycardia
 	low, similar := scaled(ventricular, 25), []wave{{0, 50, 1300}, {50, 30, -200}, {230, 110, 250}}
 	flutter := []wave{{0, 100, 450}}

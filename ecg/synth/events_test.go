@@ -64,6 +64,7 @@ func (a analysis) checkBeats(t *testing.T, patient uint64) {
 
 // TestAnalysisFindsNoEventInHealthyPatients covers whole days in a long run.
 func TestAnalysisFindsNoEventInHealthyPatients(t *testing.T) {
+	level.SkipIfQuick(t)
 	span := 10 * time.Minute
 	if level.Long {
 		span = 24 * time.Hour
@@ -78,6 +79,7 @@ func TestAnalysisFindsNoEventInHealthyPatients(t *testing.T) {
 }
 
 func TestAnalysisFindsTheVTRunOfTheDemoAtAnyHour(t *testing.T) {
+	level.SkipIfQuick(t)
 	step := 6
 	if level.Long {
 		step = 1
@@ -97,6 +99,7 @@ func TestAnalysisFindsTheVTRunOfTheDemoAtAnyHour(t *testing.T) {
 // TestAnalysisOfTheOtherIllPatients: atrial fibrillation and sick sinus syndrome must not look
 // ventricular, by day or by night.
 func TestAnalysisOfTheOtherIllPatients(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, hour := range []int{3, 15} {
 		af, sss := analyse(t, synth.AF, 5, hour, 10*time.Minute), analyse(t, synth.SSS, 2, hour, 15*time.Minute)
 		if len(af.events) != 1 || !isAF(af.events[0], 10*time.Minute) {
@@ -116,6 +119,7 @@ func isAF(e event.Event, length time.Duration) bool {
 }
 
 func TestAnalysisFindsTheParoxysmsOfTheDemoAtAnyHour(t *testing.T) {
+	level.SkipIfQuick(t)
 	step := 12
 	if level.Long {
 		step = 1

@@ -86,6 +86,7 @@ func TestAConfiguredRateHoldsDayAndNight(t *testing.T) {
 // TestHealthyPatientsAreQuietAllDay applies the gateway's rules to every epoch of a day.
 // A long run tries more patients than those of the demo.
 func TestHealthyPatientsAreQuietAllDay(t *testing.T) {
+	level.SkipIfQuick(t)
 	patients := uint64(9)
 	if level.Long {
 		patients = 200
@@ -147,6 +148,7 @@ func TestEctopicBeatsAreEarlyAndFollowedByAPause(t *testing.T) {
 }
 
 func TestVTIsOneRunInTheEighthMinute(t *testing.T) {
+	level.SkipIfQuick(t)
 	for seed := range uint64(20) {
 		beats := drawBeats(t, patientConfig(VT, seed, noon.Add(time.Duration(seed)*time.Hour)), time.Hour)
 		var run []time.Duration // the beats that follow a ventricular one
@@ -194,6 +196,7 @@ func TestWaveformsOfPatients(t *testing.T) {
 
 // TestDetectorFindsEveryBeatOfAPatient covers ectopic beats and the VT run, by day and by night.
 func TestDetectorFindsEveryBeatOfAPatient(t *testing.T) {
+	level.SkipIfQuick(t)
 	for i := range 9 {
 		samples, truth := generate(t, patientConfig(VT, wardSeed+uint64(i), noon.Add(time.Duration(3*i)*time.Hour)), 250*480)
 		line, err := ecg.NewLine(ecg.Config{RateMilliHz: 250_000, NanovoltPerCount: 1000, Tuning: ecg.DefaultTuning()}, 0)

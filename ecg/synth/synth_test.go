@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"statnet/ecg/wfdb"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -167,6 +168,7 @@ func TestConfigurationIsChecked(t *testing.T) {
 // Noise at 0 dB has the power that the strength of the QRS defines, and is only
 // there when it is switched on.
 func TestNoiseHasTheSaidStrength(t *testing.T) {
+	level.SkipIfQuick(t)
 	const rate = 250.0
 	n := 900 * 250
 	clean := make([]float64, n)

@@ -42,6 +42,7 @@ func offeredContents(t *testing.T, text string) (reason, offered string) {
 }
 
 func TestTheTimesOfMeasurementsAreNoHeartbeats(t *testing.T) {
+	level.SkipIfQuick(t)
 	const rates, rateForEachBeat = "column 2 holds heart rates; the intervals between the beats are needed", "unless each row is one heartbeat"
 	for _, tt := range []struct {
 		heading, cell   string

@@ -55,6 +55,7 @@ func without(line func(int, string) string) func(int, string) string {
 }
 
 func TestSamplesInRows(t *testing.T) {
+	level.SkipIfQuick(t)
 	gap := func(from, to, n int) []int32 {
 		return slices.Replace(wave(), from, to, slices.Repeat([]int32{Missing}, n)...)
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"statnet/ecg"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -51,6 +52,7 @@ func bareInterval(b beat) string    { return fmt.Sprint(b.rr) }
 func inTicks(b beat) int            { return (b.rr*1024 + 500) / 1000 }
 
 func TestCandidatesSayWhoDeclaredThem(t *testing.T) {
+	level.SkipIfQuick(t)
 	leads := spikes("time,PLETH,II,V5\ns,mV,mV,mV\n", func(i, v int) string { return fmt.Sprintf("%.4f,%d,%d,%d", float64(i)/2000, i%90, v, v/2) })
 	for name, tt := range map[string]struct {
 		text string
@@ -173,6 +175,7 @@ func checkOffer(t *testing.T, text string, r Reading, given Options) {
 
 // TestNothingIsLeftOutSilently changes each file behind its first 64 KiB, or in a later section.
 func TestNothingIsLeftOutSilently(t *testing.T) {
+	level.SkipIfQuick(t)
 	many := func(line string) string { return strings.Repeat(list("", line), 1100) }
 	people := "subject,rr_ms\n" + many("secret-1,{rr}\n") + list("", "secret-2,{rr}\n")
 	for name, tt := range map[string]struct {

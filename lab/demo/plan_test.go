@@ -11,6 +11,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/querier"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -88,6 +89,7 @@ func TestPlanOfFlags(t *testing.T) {
 // written sources begin with a window of full length that may be queried. Only the patches of a
 // network that outlives the query record later epochs.
 func TestWindowIsRecordedAtEveryTime(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		planned, written, to string
 		f                    flags

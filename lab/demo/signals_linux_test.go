@@ -19,6 +19,7 @@ import (
 // TestNoChildOutlivesTheDemo ends `demo --dashboard` in every way. All its descendants inherit the
 // write end of one pipe, so the read end reports when the last of them has exited.
 func TestNoChildOutlivesTheDemo(t *testing.T) {
+	level.SkipIfQuick(t)
 	const starting, serving = "cluster written", "dashboard serves"
 	type step struct {
 		after  string // a line of the demo's standard error

@@ -5,10 +5,12 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/wardsim"
 )
 
 func TestWardNamesEveryPatientWhoIsNotRecorded(t *testing.T) {
+	level.SkipIfQuick(t)
 	wardsim.Days(t, func(t *testing.T, w *wardsim.Ward, minutes int) {
 		for range minutes {
 			w.Step()
@@ -29,6 +31,7 @@ func TestWardNamesEveryPatientWhoIsNotRecorded(t *testing.T) {
 }
 
 func TestNothingNeedsAttentionOnAHealthyWard(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := wardsim.Calm(t)
 	for range 3 * 60 {
 		w.Step()
