@@ -120,6 +120,7 @@ func TestALaterTrendKeepsTheEventsBeforeItAndTheRoundGoesOn(t *testing.T) {
 }
 
 func TestAnUrgentEventStaysForAWeekOrUntilItsVerdict(t *testing.T) {
+	level.SkipIfQuick(t)
 	const day = 24 * time.Hour
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")

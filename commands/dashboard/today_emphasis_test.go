@@ -9,11 +9,13 @@ import (
 	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/days"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
 func TestOnlyAnEventThatNotifiesOrAMissingHeartbeatIsGrave(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, tt := range []struct {
 		kind   event.Kind
 		length time.Duration
@@ -55,6 +57,7 @@ func TestARowSaysOnceThatItsGatewayDidNotAnswer(t *testing.T) {
 }
 
 func TestAPatientsWeekHasHerNameAndItsDays(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		w := newAnsweringWard(t, trendRule("course", "p-0001"))
 		w.saveName("p-0001", "name", "Test Name")

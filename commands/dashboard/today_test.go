@@ -145,6 +145,7 @@ func TestASlowRowSaysThatGapsMayLowerTheRate(t *testing.T) {
 
 // TestWrongReadings checks that invalid readings are not stored and a damaged file is not overwritten.
 func TestWrongReadings(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
 		for path, want := range map[string]int{"p-0002": http.StatusUnprocessableEntity, "p-0099": http.StatusNotFound, "p-0010": http.StatusUnprocessableEntity, "..%2fx": http.StatusNotFound} {
@@ -170,6 +171,7 @@ func TestWrongReadings(t *testing.T) {
 
 // TestNamesStay checks that names are escaped on pages and written to no file.
 func TestNamesStay(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
 		const name = `Hübner <script>alert("x")</script>`
@@ -232,6 +234,7 @@ func TestAskDay(t *testing.T) {
 // TestOtherDays checks that an earlier result opens from the list with its patients, and that a query
 // for one patient does not replace the ward on the first page.
 func TestOtherDays(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
 		old := keepDay(t, s, time.Now().Add(-30*time.Hour), trends.Ward)

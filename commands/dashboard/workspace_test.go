@@ -11,6 +11,7 @@ import (
 	"statnet/roles/querier"
 	"statnet/roles/querier/explain"
 	"statnet/roles/querier/failure"
+	"statnet/test/level"
 	"statnet/test/testkit"
 	"statnet/test/trends"
 )
@@ -77,6 +78,7 @@ func TestTasks(t *testing.T) {
 
 // TestFirstAttemptIsNoFailure: the steps stop at the verifiers, and the list shows only the retry.
 func TestFirstAttemptIsNoFailure(t *testing.T) {
+	level.SkipIfQuick(t)
 	steps := task{State: running, Progress: querier.Progress{Stage: querier.Replanning}}.Steps()
 	if steps[2].Class != "now" || !strings.HasPrefix(steps[2].Text, "Disclosure control") {
 		t.Errorf("steps = %+v, want the verifiers at work", steps)

@@ -20,6 +20,7 @@ import (
 	"statnet/roles/gateway"
 	"statnet/roles/node"
 	"statnet/roles/operator/provision"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
@@ -72,6 +73,7 @@ func serve(t *testing.T, w *provision.Written) {
 // TestAMovedPatientOnARunningGateway checks that the old gateway exports the same files whether
 // running or stopped, erases the records and the entry in node.yaml, and names the other gateway.
 func TestAMovedPatientOnARunningGateway(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := running(t)
 	recordedIn(t, w, time.Now().Unix()/300-12, "p-0001", "p-0002") // too recent to be tidied away
 	patients := &cobra.Command{Use: "patient"}

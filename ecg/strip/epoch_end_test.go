@@ -11,6 +11,7 @@ import (
 	"statnet/ecg/rhythm"
 	"statnet/ecg/strip"
 	"statnet/ecg/synth"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -41,6 +42,7 @@ func TestAPauseAcrossTheEpochsEndCountsWhole(t *testing.T) {
 
 // The longest pause of this recording begins half a second before 13:00.
 func TestTheLongestPauseOfARecordingHasAStrip(t *testing.T) {
+	level.SkipIfQuick(t)
 	const hz, seconds = 130, 25 * 60
 	begin := time.Date(2027, 1, 2, 12, 40, 0, 0, time.UTC)
 	heart, err := synth.New(synth.Config{RateMilliHz: hz * 1000, Rhythm: synth.Pause, Patient: &synth.Patient{Start: begin}})

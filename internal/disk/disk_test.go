@@ -13,6 +13,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -98,6 +99,7 @@ func TestGoodFiles(t *testing.T) {
 // opens and differs at most inside values, which have their owners' checksums.
 // Nothing panics and nothing is lost.
 func TestDamagedFiles(t *testing.T) {
+	level.SkipIfQuick(t)
 	dir := t.TempDir()
 	good := filepath.Join(dir, "good.db")
 	build(t, good)

@@ -15,6 +15,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/operator/fleet"
 	"statnet/roles/operator/provision"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/wardtest"
@@ -67,6 +68,7 @@ func TestDemo(t *testing.T) {
 // TestNobodyReads checks that the demo stops all nodes when its output is
 // closed, as in statnet demo | head.
 func TestNobodyReads(t *testing.T) {
+	level.SkipIfQuick(t)
 	r, w, err := os.Pipe()
 	must.OK(t, err)
 	r.Close()
@@ -82,6 +84,7 @@ func TestNobodyReads(t *testing.T) {
 // TestDemoFails checks that the demo reports the cause of a failure unless the
 // query already has.
 func TestDemoFails(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Setenv("TMPDIR", t.TempDir())
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -145,6 +148,7 @@ func TestNowhereToWrite(t *testing.T) {
 // TestCheatNeedsItsLedger checks that a trial runs its query, after an earlier
 // one if the cheat needs it, and reports a ledger that cannot be read.
 func TestCheatNeedsItsLedger(t *testing.T) {
+	level.SkipIfQuick(t)
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
 	for _, tt := range []struct {

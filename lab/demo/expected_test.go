@@ -10,6 +10,7 @@ import (
 
 	"statnet/lab/radio/patch"
 	"statnet/roles/operator/provision"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/wardtest"
@@ -74,6 +75,7 @@ func TestRadioWindow(t *testing.T) {
 // differ by one patient but no named patient, and that the demo prints the
 // results or the cause of a failure.
 func TestSecondDoctor(t *testing.T) {
+	level.SkipIfQuick(t)
 	for as, want := range map[string]string{
 		"0": "all: mean heart rate 70.6/min, 9 patients|all but p-0009: mean heart rate 70.7/min, 6 patients|Left out: 2 patients.|differ by 3 patients together",
 		"6": "all: no result: refused",
