@@ -26,6 +26,7 @@ var realClock = map[string]string{
 
 	"test/wholedays/wholedays_test.go": "reads only the time until go test's timeout; the ward has a clock of its own",
 
+	"commands/dashboard/dashboard_test.go":         certificates,
 	"commands/doctor/doctor_test.go":               certificates,
 	"commands/issuer/command_test.go":              certificates,
 	"commands/issuer/enroll_test.go":               certificates,
