@@ -8,6 +8,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/ecg/synth"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -101,7 +102,11 @@ func (r result) meanRRError(hz int64) float64 {
 // The gates for synthetic truth: every beat found, none invented, and intervals
 // far better than the sampling step.
 func TestSyntheticTruth(t *testing.T) {
-	for _, hz := range []int64{125, 130, 200, 250, 360, 500, 512, 1000} {
+	rates := []int64{125, 130, 200, 250, 360, 500, 512, 1000}
+	if level.Quick() {
+		rates = []int64{130, 250}
+	}
+	for _, hz := range rates {
 		t.Run(fmt.Sprintf("%d Hz", hz), func(t *testing.T) {
 			limit := 0.25
 			if hz < 200 {
@@ -132,6 +137,7 @@ func with(change func(*ecg.Tuning)) ecg.Tuning {
 }
 
 func TestRhythmsAreFollowed(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, rhythm := range []synth.Rhythm{synth.Sinus, synth.AF, synth.PVC, synth.Brady, synth.Tachy, synth.Pause} {
 		r := detectSynth(t, patch(250, ecg.DefaultTuning()), synth.Config{Rhythm: rhythm, Seed: 2}, 300)
 		_, missed, extra := r.match()
@@ -144,6 +150,7 @@ func TestRhythmsAreFollowed(t *testing.T) {
 // From 15 beats a minute on, nothing is wrong with the signal: intervals of more
 // than three seconds are pauses.
 func TestSlowHeartsAreInGoodSignal(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, mean := range []float64{2700, 3500, 3700} {
 		r := detectSynth(t, patch(250, ecg.DefaultTuning()), synth.Config{MeanMS: mean, Seed: 1}, 600)
 		marked, pauses := 0, 0

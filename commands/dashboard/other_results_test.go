@@ -12,6 +12,7 @@ import (
 	"statnet/roles/querier/report/names"
 	"statnet/stat"
 	"statnet/test/days"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/trends"
@@ -76,6 +77,7 @@ func keepPeriod(t *testing.T, s *server, from, to time.Duration, patients string
 }
 
 func TestAnHourOfECGHidesNothingOfTheHourBeforeIt(t *testing.T) {
+	level.SkipIfQuick(t)
 	const m = time.Minute
 	asystole, af := episode{event.Asystole, 24 * m, 19 * time.Second, 0}, episode{event.AtrialFibrillation, 5 * m, 10 * m, 110}
 	for name, tt := range map[string]struct {
@@ -104,6 +106,7 @@ func TestAnHourOfECGHidesNothingOfTheHourBeforeIt(t *testing.T) {
 }
 
 func TestALaterTrendKeepsTheEventsBeforeItAndTheRoundGoesOn(t *testing.T) {
+	level.SkipIfQuick(t)
 	const m = time.Minute
 	testkit.At(t, eightOClock.Add(5*time.Hour), func(t *testing.T) {
 		s, b := treating(t, "p-0001", "p-0002", "p-0003")
@@ -117,6 +120,7 @@ func TestALaterTrendKeepsTheEventsBeforeItAndTheRoundGoesOn(t *testing.T) {
 }
 
 func TestAnUrgentEventStaysForAWeekOrUntilItsVerdict(t *testing.T) {
+	level.SkipIfQuick(t)
 	const day = 24 * time.Hour
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
@@ -138,6 +142,7 @@ func TestAnUrgentEventStaysForAWeekOrUntilItsVerdict(t *testing.T) {
 }
 
 func TestAReadingOfAPartLeavesThatOfTheWhole(t *testing.T) {
+	level.SkipIfQuick(t)
 	const h, stays, returns = time.Hour, "Nothing new in 1 patient", "1 of 1 patient to review"
 	af, asystole := episode{event.AtrialFibrillation, -6 * h, 4 * h, 110}, episode{event.Asystole, -4*h - 20*time.Second, 40 * time.Second, 0}
 	for _, tt := range []struct {
@@ -172,6 +177,7 @@ func TestAReadingOfAPartLeavesThatOfTheWhole(t *testing.T) {
 }
 
 func TestASilentGatewayLeavesWhatIsKnown(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		w := newAnsweringWard(t, trendRule("course", "p-0001 p-0002"))
 		w.pauses["p-0001"] = eightOClock.Add(-time.Hour)
@@ -232,6 +238,7 @@ func TestPatternsAreReviewedLikeEvents(t *testing.T) {
 }
 
 func TestAReportThatAnotherResultLeadsHasItsStrip(t *testing.T) {
+	level.SkipIfQuick(t)
 	for statistics, hasStrip := range map[string]bool{"course ecg": true, "course": false} {
 		t.Run(statistics, func(t *testing.T) {
 			testkit.At(t, eightOClock, func(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 	"statnet/roles/node"
 	"statnet/stat"
 	"statnet/test/days"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/trends"
@@ -106,6 +107,7 @@ func (b *browser) shows(path, pattern string) {
 
 // TestAnArtefactMovesDownAlone: the two episodes of VF share an epoch.
 func TestAnArtefactMovesDownAlone(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
 		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
@@ -130,6 +132,7 @@ func TestAnArtefactMovesDownAlone(t *testing.T) {
 
 // TestAMarkInALaterResult marks the only event at eight o'clock, and repeats the query an hour later.
 func TestAMarkInALaterResult(t *testing.T) {
+	level.SkipIfQuick(t)
 	const h, m, s = time.Hour, time.Minute, time.Second
 	const down, continued = "Nothing new in 1 patient.*Marked as artefact", `1 of 1 patient to review.*Continued or changed since your reading \(artefact`
 	for _, tt := range []struct {
@@ -210,6 +213,7 @@ func TestUnlistedEventsAreNotDismissed(t *testing.T) {
 }
 
 func TestAReadingOfATachycardiaLeavesItsBurst(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
 		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientTrend {
@@ -223,6 +227,7 @@ func TestAReadingOfATachycardiaLeavesItsBurst(t *testing.T) {
 }
 
 func TestReadingEventsTogetherKeepsSingleReadings(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
 		pauses := []episode{{event.Pause, -time.Minute, 6 * time.Second, 0}}
@@ -281,6 +286,7 @@ func TestAStaleFormChangesNothing(t *testing.T) {
 }
 
 func TestSimultaneousReadingsAreAllKept(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
 		var runs []episode

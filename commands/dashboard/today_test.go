@@ -15,6 +15,7 @@ import (
 	"statnet/roles/querier/report/names"
 	"statnet/stat"
 	"statnet/test/days"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/trends"
@@ -59,12 +60,12 @@ func compare(t *testing.T, got []string, want ...string) {
 // TestToday checks that the most urgent patient comes first and that reviewed findings move down. An
 // epoch, a day or a year may end while the doctor reads.
 func TestToday(t *testing.T) {
-	for _, start := range []time.Time{
-		eightOClock,
-		eightOClock.Add(5*time.Minute - time.Second),
-		time.Date(2026, 12, 31, 23, 59, 59, 0, time.Local),
-	} {
-		t.Run(start.Format("Jan 2 15:04:05"), func(t *testing.T) { testkit.At(t, start, readToday) })
+	for name, start := range level.Cases(t, map[string]time.Time{
+		"a morning":      eightOClock,
+		"an epoch's end": eightOClock.Add(5*time.Minute - time.Second),
+		"a year's end":   time.Date(2026, 12, 31, 23, 59, 59, 0, time.Local),
+	}, "a morning") {
+		t.Run(name, func(t *testing.T) { testkit.At(t, start, readToday) })
 	}
 }
 
@@ -144,6 +145,7 @@ func TestASlowRowSaysThatGapsMayLowerTheRate(t *testing.T) {
 
 // TestWrongReadings checks that invalid readings are not stored and a damaged file is not overwritten.
 func TestWrongReadings(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
 		for path, want := range map[string]int{"p-0002": http.StatusUnprocessableEntity, "p-0099": http.StatusNotFound, "p-0010": http.StatusUnprocessableEntity, "..%2fx": http.StatusNotFound} {
@@ -169,6 +171,7 @@ func TestWrongReadings(t *testing.T) {
 
 // TestNamesStay checks that names are escaped on pages and written to no file.
 func TestNamesStay(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
 		const name = `Hübner <script>alert("x")</script>`
@@ -231,6 +234,7 @@ func TestAskDay(t *testing.T) {
 // TestOtherDays checks that an earlier result opens from the list with its patients, and that a query
 // for one patient does not replace the ward on the first page.
 func TestOtherDays(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
 		old := keepDay(t, s, time.Now().Add(-30*time.Hour), trends.Ward)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -24,6 +25,7 @@ func beatTimes(heading string, row func(i int, seconds float64) string) string {
 }
 
 func TestCoarseTimesOfBeatsAreDoubtful(t *testing.T) {
+	level.SkipIfQuick(t)
 	const unix = 1_709_632_800
 	tenths := func(seconds float64) float64 { return math.Round(10*seconds) / 10 }
 	clock := func(seconds float64, layout string) string {
@@ -56,6 +58,7 @@ func TestCoarseTimesBesideIntervalsAreNoDoubt(t *testing.T) {
 }
 
 func TestLabelsOfAnnotationsGetACaution(t *testing.T) {
+	level.SkipIfQuick(t)
 	for label, isBeat := range map[string]bool{"+": false, "~": false, "x": false, "!": false, "|": false, "V": true, "/": true} {
 		text := beatTimes("      Time   Sample #  Type  Sub Chan  Num\n", func(i int, s float64) string {
 			return fmt.Sprintf("%5d:%06.3f %8.0f %5s    0    0    0", int(s)/60, math.Mod(s, 60), 360*s, map[bool]string{false: "N", true: label}[i == 1500])

@@ -56,6 +56,7 @@ func drawTitle(r *rand.Rand) string {
 }
 
 func TestNoTitleWithADurationChangesAResult(t *testing.T) {
+	level.SkipIfQuick(t)
 	tables := []struct{ separator, text string }{
 		{",", timedList("time,rr", "%.3f,%d", 1)},
 		{",", timedList("rr,time", "%[2]d,%.0[1]f", 1)},
@@ -85,6 +86,7 @@ func TestNoTitleWithADurationChangesAResult(t *testing.T) {
 }
 
 func TestAHeadingThatMayNameNoUnitFollowsTheNumbers(t *testing.T) {
+	level.SkipIfQuick(t)
 	want := eventFigures(t, timedList("time,rr", "%.3f,%d", 1))
 	for name, text := range map[string]string{
 		"hr as the heart rate":    timedList("time_hr,hr,rr", "%.0f,72,%d", 1),
@@ -113,6 +115,7 @@ func wantTheSameTime(t *testing.T, got, want listFigures) {
 }
 
 func TestAHeadingOfSignalAndTimeHoldsTimesIfTheyRise(t *testing.T) {
+	level.SkipIfQuick(t)
 	list := eventFigures(t, timedList("time,rr", "%.3f,%d", 1))
 	for _, heading := range []string{"RRI_Time", "ibi_time", "RR timestamp", "rr_times", "RR time (s)", "t_rr", "RR_Zeitstempel", "RR_seconds"} {
 		t.Run(heading, func(t *testing.T) {
@@ -130,6 +133,7 @@ func TestAHeadingOfSignalAndTimeHoldsTimesIfTheyRise(t *testing.T) {
 
 // A faulty clock must not refuse a list whose times earlier releases ignored.
 func TestTimesBesideTheirSignalMayFall(t *testing.T) {
+	level.SkipIfQuick(t)
 	rows := strings.SplitAfter(timedList("RRI,RRI_Time", "%[2]d,%.3[1]f", 1), "\n")
 	withRow := func(row string) string { return strings.Join(slices.Insert(slices.Clone(rows), 100, row), "") }
 	for name, tt := range map[string]struct {

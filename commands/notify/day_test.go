@@ -28,6 +28,7 @@ func TestDayHoursAreReadOrRefused(t *testing.T) {
 }
 
 func TestWhenASilenceIsReportedByDay(t *testing.T) {
+	level.SkipIfQuick(t)
 	const rest = 12 * hour
 	for name, tt := range map[string]struct {
 		day      dayHours
@@ -62,6 +63,7 @@ func TestWhenASilenceIsReportedByDay(t *testing.T) {
 }
 
 func TestOneNoticeNamesAllWhoAreAwayWhenTheDayEnds(t *testing.T) {
+	level.SkipIfQuick(t)
 	var all []*resident
 	for i := range 30 {
 		all = append(all, living(absence{18*hour + 30*minute + time.Duration(i)*minute, 4 * hour, linkDown}))
@@ -75,6 +77,7 @@ func TestOneNoticeNamesAllWhoAreAwayWhenTheDayEnds(t *testing.T) {
 
 // TestTheDayFollowsSummerTime runs a watch in Berlin on the days on which its clocks change.
 func TestTheDayFollowsSummerTime(t *testing.T) {
+	level.SkipIfQuick(t)
 	berlin, err := time.LoadLocation("Europe/Berlin")
 	must.OK(t, err)
 	for zone, date := range map[string]time.Time{"CEST": time.Date(2027, 3, 28, 0, 0, 0, 0, berlin), "CET": time.Date(2027, 10, 31, 0, 0, 0, 0, berlin)} {

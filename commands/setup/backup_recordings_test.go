@@ -11,6 +11,7 @@ import (
 	"statnet/roles/gateway"
 	"statnet/roles/node/nodeconfig"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -47,6 +48,7 @@ func finishImport(t *testing.T, n *config.Node) {
 }
 
 func TestABackupOfUnfinishedFilesSaysThatItLacksThem(t *testing.T) {
+	level.SkipIfQuick(t)
 	n := fileGateway(t)
 	out, _, err := run(t, "backup", "gw-1.age", "--config", n.File)
 	must.OK(t, err)
@@ -59,6 +61,7 @@ func TestABackupOfUnfinishedFilesSaysThatItLacksThem(t *testing.T) {
 }
 
 func TestAGatewayOfFilesReturnsToItsStudyWithItsRecordings(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, lost := range []string{".", "data/gateway.db"} {
 		n := fileGateway(t)
 		finishImport(t, n)

@@ -9,6 +9,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/nodeconfig"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -19,6 +20,7 @@ const (
 )
 
 func TestAQueryOfPatientsIsPrintedForEachCohort(t *testing.T) {
+	level.SkipIfQuick(t)
 	on := func(cohorts string) string {
 		return "[" + strings.Replace(patientsRule, "[all]", cohorts, 1) + "]" + tenAndTwo
 	}
@@ -80,6 +82,7 @@ func TestAFoundedClusterPrintsItsQueriesOfPatients(t *testing.T) {
 }
 
 func TestPooledResearchGetsTheAdviceOnce(t *testing.T) {
+	level.SkipIfQuick(t)
 	for policy, want := range map[string]int{"[" + researchRule + ", " + researchRule + "]": 1, "[" + patientsRule + ", " + clinicalRule + "]": 0} {
 		w, _, err := open(t, createStudy(t, policy, ""))
 		must.OK(t, err)

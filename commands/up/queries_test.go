@@ -16,6 +16,7 @@ import (
 	"statnet/roles/node/health"
 	"statnet/roles/node/nodeconfig"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -86,6 +87,7 @@ func printed(t *testing.T, o options, now time.Time, reports ...health.Patch) (l
 }
 
 func TestThePrintedQueriesCoverEveryRecording(t *testing.T) {
+	level.SkipIfQuick(t)
 	rules := func(all ...string) string { return "[" + strings.Join(all, ", ") + "]" }
 	withGrain := func(rule, grain string) string { return strings.Replace(rule, "}", ", grain: "+grain+"}", 1) }
 	const startsAt = "kind: rr, file: l.txt, start: "
@@ -124,6 +126,7 @@ func TestThePrintedQueriesCoverEveryRecording(t *testing.T) {
 }
 
 func TestALaterStartPrintsQueriesOfTheSameRecordings(t *testing.T) {
+	level.SkipIfQuick(t)
 	const day = 24 * time.Hour
 	testkit.At(t, pastNoon(50), func(t *testing.T) {
 		o := createStudy(t, "["+clinicalRule+"]", "")
@@ -137,6 +140,7 @@ func TestALaterStartPrintsQueriesOfTheSameRecordings(t *testing.T) {
 }
 
 func TestAFolderOfRelease09GetsItsTimesFromTheFiles(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, pastNoon(50), func(t *testing.T) {
 		o := createStudy(t, "["+strings.Replace(clinicalRule, ", course", "", 1)+"]", "kind: rr, file: l.txt, start: 2026-11-20T12:25:00Z") // as 0.9 dates it
 		mark := filepath.Join(o.dir, nodeconfig.ClusterDir, nodeconfig.ResearchMark)
@@ -189,6 +193,7 @@ func TestAQueryBeginsNoEarlierThanLateProofs(t *testing.T) {
 }
 
 func TestADoctorsWindowInAStudyFollowsTheReports(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, pastNoon(50), func(t *testing.T) {
 		var reports []health.Patch
 		for _, patient := range strings.Split("abcdefghijkl", "") {
@@ -202,6 +207,7 @@ func TestADoctorsWindowInAStudyFollowsTheReports(t *testing.T) {
 }
 
 func TestAnImportThatHasKeptAnOldDateGetsAWindow(t *testing.T) {
+	level.SkipIfQuick(t)
 	testkit.At(t, pastNoon(50), func(t *testing.T) {
 		o := createStudy(t, "["+researchRule+"]", "kind: rr, file: l.txt, start: 2026-06-01T09:00:00Z")
 		must.Equal(t, printed(t, o, time.Now(), reportOf("l", "failed: no such file")...), []string{"res: variance --cohort all"})

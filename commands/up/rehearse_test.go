@@ -112,6 +112,7 @@ func describeTree(t *testing.T, dir string) (entries []string) {
 }
 
 func TestReleasedBackupPassesARehearsal(t *testing.T) {
+	level.SkipIfQuick(t)
 	withDrill(t, func(d *drill) {
 		testkit.Write(d, filepath.Join(d.scratch, originalFile), "the folder of a running ward")
 		unlock, err := lock(d.scratch)
@@ -137,6 +138,7 @@ func TestReleasedBackupPassesARehearsal(t *testing.T) {
 }
 
 func TestARehearsalSuspectsTheClockOfTheNAS(t *testing.T) {
+	level.SkipIfQuick(t)
 	withDrill(t, func(d *drill) {
 		d.dateDeposits(releasedEnd.Add(-time.Hour))
 		_, err := d.rehearse(d.Context(), io.Discard)
@@ -219,6 +221,7 @@ func (w onLine) Write(p []byte) (int, error) {
 
 // TestARehearsalPutsNoKeyOnADisk looks at what kill -9 would leave, and then interrupts the rehearsal.
 func TestARehearsalPutsNoKeyOnADisk(t *testing.T) {
+	level.SkipIfQuick(t)
 	withDrill(t, func(d *drill) {
 		ctx, interrupt := context.WithCancel(d.Context())
 		defer interrupt()
@@ -256,6 +259,7 @@ func TestARehearsalDeletesOnlyAbandonedFolders(t *testing.T) {
 }
 
 func TestARehearsalLeavesTheWardItsDiskSpace(t *testing.T) {
+	level.SkipIfQuick(t)
 	withDrill(t, func(d *drill) {
 		folder, _ := d.folder()
 		one, err := folder.RebuiltBytes()
@@ -277,6 +281,7 @@ func TestARehearsalLeavesTheWardItsDiskSpace(t *testing.T) {
 }
 
 func TestARehearsalNeedsTheProofKeys(t *testing.T) {
+	level.SkipIfQuick(t)
 	withDrill(t, func(d *drill) {
 		w, err := restoreKeys(d.Context(), options{restore: d.nas, answers: strings.NewReader(d.passphrase)}, testkit.PrivateDir(d), &console{err: io.Discard})
 		must.OK(d, err)
@@ -314,6 +319,7 @@ func TestARehearsalTakesNoFlagThatChangesTheWard(t *testing.T) {
 }
 
 func TestLostProofKeysFailARehearsalButNoRestore(t *testing.T) {
+	level.SkipIfQuick(t)
 	withDrill(t, func(d *drill) {
 		w, err := restoreKeys(d.Context(), options{restore: d.nas, answers: strings.NewReader(d.passphrase)}, testkit.PrivateDir(d), &console{err: io.Discard})
 		must.OK(d, err)

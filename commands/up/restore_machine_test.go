@@ -11,6 +11,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/backup"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -39,6 +40,7 @@ func (m sealedMachine) restoreInto(t *testing.T, dir string) (string, error) {
 }
 
 func TestAFoundedMachineReturnsWithoutItsRecordings(t *testing.T) {
+	level.SkipIfQuick(t)
 	m, dir := sealMachine(t, ""), testkit.PrivateDir(t)
 	must.OK(t, os.Remove(m.recording))
 	said, err := m.restoreInto(t, dir)
@@ -56,6 +58,7 @@ func TestAFoundedMachineReturnsWithoutItsRecordings(t *testing.T) {
 }
 
 func TestARestoreAddsOnlyTheMissingNodes(t *testing.T) {
+	level.SkipIfQuick(t)
 	m := sealMachine(t, "")
 	_, said, err := open(t, options{dir: m.dir, keysTo: testkit.PrivateDir(t)})
 	must.OK(t, err)
@@ -77,6 +80,7 @@ func TestARestoreAddsOnlyTheMissingNodes(t *testing.T) {
 }
 
 func TestKeysThatGoToAStickAreNotSealed(t *testing.T) {
+	level.SkipIfQuick(t)
 	m, dir := sealMachine(t, testkit.PrivateDir(t)), testkit.PrivateDir(t)
 	_, err := m.restoreInto(t, dir)
 	must.OK(t, err)
@@ -84,6 +88,7 @@ func TestKeysThatGoToAStickAreNotSealed(t *testing.T) {
 }
 
 func TestARehearsalTestsThePaper(t *testing.T) {
+	level.SkipIfQuick(t)
 	m := sealMachine(t, "")
 	var said testkit.Log
 	m.answers = strings.NewReader(strings.ToUpper(m.passphrase) + "\n")

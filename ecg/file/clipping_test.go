@@ -130,6 +130,7 @@ func synthesise(t testing.TB, c synth.Config, seconds int) []int32 {
 }
 
 func TestClippingCostsNoBeatInEitherDirection(t *testing.T) {
+	level.SkipIfQuick(t)
 	rates := []int{128, 200, 250, 360, 500, 1000, 2000}
 	if level.Quick() {
 		rates = rates[:3]
@@ -192,6 +193,7 @@ func TestADropoutThatBeginsInAQRSComplexIsAGap(t *testing.T) {
 
 // A converter that lacks a sample writes the lowest count, whatever the range is, and also into a clipped ECG.
 func TestMarksForMissingSamplesStayGaps(t *testing.T) {
+	level.SkipIfQuick(t)
 	const hz = 250
 	uv := synthesise(t, synth.Config{RateMilliHz: hz * 1000, Seed: 3, WanderUV: -1}, 30)
 	for i := range uv {

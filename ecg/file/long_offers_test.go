@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"statnet/ecg/table"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -28,6 +29,7 @@ func fromSlowRate(i int) int { return 60_000 / (30 + i*i%19) }
 
 // Only a look beyond the first rows shows whether a rival fits, and so whether the file is read.
 func TestTheLastRowOfARivalDecides(t *testing.T) {
+	level.SkipIfQuick(t)
 	rr, _ := sinusRhythm()
 	heart, other := func(i int) int { return rr[i%200] }, func(i int) int { return rr[(i+50)%200] + 300 }
 	rows := func(columns ...func(int) int) string {
@@ -73,18 +75,21 @@ func TestAnOfferThatFailsLateNamesTheLine(t *testing.T) {
 }
 
 func TestALongFileOffersEachSectionByItsNumber(t *testing.T) {
+	level.SkipIfQuick(t)
 	night := hearts(1, 2*table.ExcerptSize, longCell, "")
 	_, err := openContent(t, "Recorded at home\n\nFirst\n"+night+"\nNotes\nnone\n\nSecond\n"+night+"\nThird\n"+night, Options{})
 	must.Equal(t, offeredColumns(t, err), []string{"1@1", "1@2", "1@3"})
 }
 
 func TestAColumnThatBeginsLateIsOffered(t *testing.T) {
+	level.SkipIfQuick(t)
 	above := strings.ReplaceAll(hearts(2, 1, "%d", ";"), "\n", ";\n")
 	_, err := openContent(t, above+hearts(3, 2*table.ExcerptSize, "%d", ";"), Options{Column: "pulse"})
 	must.Equal(t, slices.Contains(offeredColumns(t, err), "3"), true)
 }
 
 func TestAnEarlyFaultOfALaterSectionHasItsLineNumber(t *testing.T) {
+	level.SkipIfQuick(t)
 	samples := linesOf("", 100, func(i int) string { return fmt.Sprint(i%50 - 25) })
 	above := "[Notes]\n" + strings.Repeat("#\n", table.ExcerptSize) + "[ECG]\n" + samples
 	_, err := openContent(t, above+"8l2\n"+strings.Repeat(samples, 9), Options{})

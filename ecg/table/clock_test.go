@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -41,6 +42,7 @@ func offeredContents(t *testing.T, text string) (reason, offered string) {
 }
 
 func TestTheTimesOfMeasurementsAreNoHeartbeats(t *testing.T) {
+	level.SkipIfQuick(t)
 	const rates, rateForEachBeat = "column 2 holds heart rates; the intervals between the beats are needed", "unless each row is one heartbeat"
 	for _, tt := range []struct {
 		heading, cell   string
@@ -126,6 +128,7 @@ func spanOf(t *testing.T, text string) (int, Facts) {
 }
 
 func TestADateIsNoClock(t *testing.T) {
+	level.SkipIfQuick(t)
 	dates := map[string]func(time.Time) string{
 		"a spreadsheet's day": func(at time.Time) string { return fmt.Sprint(at.Unix()/86400 + 25569) },
 		"a session's start":   func(time.Time) string { return fmt.Sprint(morning.Unix()) },

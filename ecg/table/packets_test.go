@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -54,6 +55,7 @@ func without(line func(int, string) string) func(int, string) string {
 }
 
 func TestSamplesInRows(t *testing.T) {
+	level.SkipIfQuick(t)
 	gap := func(from, to, n int) []int32 {
 		return slices.Replace(wave(), from, to, slices.Repeat([]int32{Missing}, n)...)
 	}
@@ -123,6 +125,7 @@ func TestLeadsAreNoPackets(t *testing.T) {
 }
 
 func TestLongSeriesInFlatMemory(t *testing.T) {
+	level.SkipIfQuick(t)
 	const samples = 600_000
 	for _, around := range [][2]string{{"", "\n"}, {"id,ecg\n7,\"[", "]\"\n"}} {
 		table, err := openFile(func() io.Reader {
