@@ -11,7 +11,7 @@ import (
 	"statnet/test/must"
 )
 
-// lendingHome has one resident, and the stock straps 7 and 8.
+// lendingHome has one resident, and the numbered straps 7 and 8.
 type lendingHome struct {
 	*simulation
 	policy *config.Cluster

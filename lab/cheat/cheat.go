@@ -4,7 +4,7 @@
 //	"gw-1=value" ──Parse──▶ Cheat{Node, Kind} ──▶ demo --cheat (what to expect)
 //	                                         └──▶ statnet cheat (which double to run)
 //
-// It holds only descriptions, and package double implements them. docs/cheats.md has the same table.
+// It holds only descriptions, and package double implements them. docs/cheats.md lists the same attacks.
 package cheat
 
 import (
