@@ -31,8 +31,8 @@ const (
 // since GENESIS, whichever is greater. It returns no line otherwise.
 func (d *Doctor) checkLedgerSize() []Line {
 	const check = "ledger size"
-	const remedy = "move the gateway to a 64-bit system: sudo statnet backup FILE, and on a new card with that system sudo statnet restore FILE; " +
-		"keep the old card until the recordings are back, and copy gateway.db from it if the gateway makes no deposits"
+	const remedy = "to move the gateway to a 64-bit system, first run sudo statnet backup FILE. " +
+		`The other steps are in "A 32-bit gateway is full" in docs/troubleshooting.md`
 	if d.bits != 32 || d.Node.Role != config.RoleGateway {
 		return nil
 	}

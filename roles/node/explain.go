@@ -66,7 +66,7 @@ func (n *Node) explainFiles(what string, err error) error {
 	}
 	switch {
 	case errors.Is(err, chain.ErrSuperseded):
-		return refuse("this is its former disk, which signs nothing more", "run it on the disk to which it was restored. If that is lost too, "+n.Remedies().returnSteps())
+		return refuse("this is its former disk, which signs nothing more", "run it on the disk to which it was restored. If that is lost too, "+n.Remedies().returnStep())
 	case errors.Is(err, chain.ErrNoReturn):
 		return refuse("it cannot return from its backup file", "start it on its former disk, if that still works. Otherwise the ledger cannot go on: found a new cluster, with three or more verifiers")
 	case errors.Is(err, chain.ErrRotatedKey):

@@ -29,7 +29,8 @@ func (r Remedies) ForDamage(file string) string {
 	case slices.Contains(CopyFiles(), name):
 		return r.forCopy(file)
 	case name == "gateway.db":
-		return "check that statnet status calls the backup current, move " + cli.QuotePath(file) + " away and start the gateway, which fetches its deposits if it makes any"
+		return "check that statnet status calls the backup current, because a repaired gateway fetches its deposits. " +
+			`The other steps are in "A gateway's database is damaged or outdated" in docs/troubleshooting.md`
 	case name == "server.db":
 		return "move " + cli.QuotePath(file) + " away and start the server; all servers then generate a new collective key"
 	case filepath.Ext(name) == ".key":
@@ -41,7 +42,7 @@ func (r Remedies) ForDamage(file string) string {
 func (r Remedies) forCopy(file string) string {
 	if hasSeenFork(r.Node) {
 		return "keep it and " + evidenceDirOf(r.Node) + ", because this node has seen two ledgers, and call the operators of the verifiers. " +
-			"Once they have found the cause, move both away and start it again"
+			`The other steps are in "Verification fails" in docs/troubleshooting.md`
 	}
 	return "start it again: the service or command that uses this copy then fetches it from the verifiers" + orRemove(file)
 }
@@ -60,32 +61,26 @@ func (r Remedies) forVerifier(file string) string {
 		return r.ForLostVerifier()
 	}
 	service, repair := nodeconfig.ServiceOf(r.Node), "statnet verifier repair --config "+cli.QuotePath(r.Node.File)
-	if service.IsChildOfUp() {
-		return repair + "; the repair needs the other verifiers, so keep this command running, which then restarts the verifier: " + service.Start()
+	switch {
+	case service.IsChildOfUp(): // stopping it would stop the peers that the repair needs
+		return repair + ", while this command runs: " + service.Start()
+	case service.Unit() != "": // systemd may be about to start it again
+		return service.Stop() + " && sudo " + repair + " && " + service.Start()
 	}
-	return repair + "; before that: " + service.Stop() + "; afterwards: " + service.Start()
+	return repair + " && " + service.Start()
 }
 
 // ForRepairWhileRunning returns the remedy for a repair that finds its verifier running.
 func (r Remedies) ForRepairWhileRunning() string {
 	service := nodeconfig.ServiceOf(r.Node)
-	next := service.Stop() + ", then run this command again; afterwards: " + service.Start()
-	if runsBesideItsPeers(service) { // a repair that fails leaves a mark, by which the next start checks every leaf
-		next += "; if the ledger is damaged, up cannot start this verifier, and a last run repairs it from the others"
-	}
-	return next
-}
-
-// runsBesideItsPeers reports whether one `statnet up` in the foreground starts and stops a verifier and its peers.
-func runsBesideItsPeers(s nodeconfig.Service) bool {
-	return s.IsChildOfUp() && !nodeconfig.IsFounded(nodeconfig.WardOf(s.Dir))
+	return service.Stop() + ", then run this command again; afterwards: " + service.Start()
 }
 
 // ForRepairWithoutPeers returns the remedy for a repair that the other verifiers do not answer.
 func (r Remedies) ForRepairWithoutPeers() string {
 	const again = "run it again when they are up"
-	if service := nodeconfig.ServiceOf(r.Node); runsBesideItsPeers(service) {
-		return again + "; statnet status shows that, and this command starts them: " + service.Start()
+	if service := nodeconfig.ServiceOf(r.Node); service.IsChildOfUp() && !nodeconfig.IsFounded(nodeconfig.WardOf(service.Dir)) {
+		return again + "; this command starts them: " + service.Start()
 	}
 	return "statnet status, and " + again
 }
@@ -95,7 +90,7 @@ func (r Remedies) ForLostVerifier() string {
 	const meanwhile = "the other verifiers carry on meanwhile, unless too few are left. "
 	ward := r.restorableWard()
 	if r.mayReturn() {
-		return meanwhile + "Keep the old files as evidence: " + r.returnSteps()
+		return meanwhile + "Keep the old files as evidence, and " + r.returnStep()
 	}
 	if ward == "" {
 		return meanwhile + "Keep " + r.Node.DataDir + " as evidence, and " + r.replacement()
@@ -125,13 +120,14 @@ func (r Remedies) ForIdentity() string {
 func (r Remedies) fromEarlierBackup() string {
 	ward := r.restorableWard()
 	if r.mayReturn() {
-		return r.returnSteps()
+		return r.returnStep()
 	}
 	if ward == "" && r.Node.Role == config.RoleVerifier {
 		return r.replacement()
 	}
 	if ward == "" {
-		return "stop the node, move only that node.yaml away, and run statnet restore FILE with the node's backup file, which keeps its data; a service needs sudo. Without such a file, " + r.replacement()
+		return "test the node's backup file: statnet up --restore FILE --check. " +
+			`The other steps are in "Restore a node's keys" in docs/backup.md. Only without such a file, ` + r.replacement()
 	}
 	otherwise := ". Only if no backup can restore this computer, " + r.replacement()
 	switch dir, err := nodeconfig.BackupDirOf(ward); {
@@ -152,17 +148,10 @@ func (r Remedies) mayReturn() bool {
 	return r.Node.Role == config.RoleVerifier && !isOfWard && !isTooSmall
 }
 
-// returnSteps says how a verifier returns from its backup file.
-func (r Remedies) returnSteps() string {
-	old, restore := cli.QuotePath(r.Node.Dir), "statnet restore "+r.Node.ID+".age, with sudo for a service"
-	if !strings.HasPrefix(r.Node.DataDir, r.Node.Dir+string(filepath.Separator)) {
-		old += " and " + cli.QuotePath(r.Node.DataDir)
-	}
-	if ward := nodeconfig.WardOf(r.Node.Dir); ward != "" {
-		restore = nodeconfig.UpWith(ward, "--restore FILE")
-	}
-	return "stop it, move " + old + " away, and restore it from its machine's file while all other verifiers run: " + restore +
-		". Only without that file or its passphrase, " + r.replacement()
+// returnStep returns the first step of a verifier's return from its backup file, which changes nothing.
+func (r Remedies) returnStep() string {
+	return "test its machine's file: statnet up --restore " + r.Node.ID + ".age --check. " +
+		`The other steps are in "Restore a verifier" in docs/backup.md`
 }
 
 // replacement says how another node takes this one's place.
@@ -194,7 +183,7 @@ func (r Remedies) restorableWard() string {
 }
 
 // inPlace ends the first step of a ward's restore. The later steps are safe only in the manual's order.
-const inPlace = `. The other steps are in docs/backup.md, "Restore a ward's computer in place"`
+const inPlace = `. The other steps are in "Restore a ward's computer in place" in docs/backup.md`
 
 // rehearsal returns the first step of replacing a ward's folder by its backup, which changes nothing.
 func rehearsal(ward, backup string) string {

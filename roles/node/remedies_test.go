@@ -59,20 +59,18 @@ func TestARepairUnderUpLeavesTheOtherVerifiersRunning(t *testing.T) {
 	t.Parallel()
 	c := newComputer(t)
 	file := filepath.Join(c.Node.DataDir, "ledger.db")
-	inOrder(t, c.ForDamage(file), "statnet verifier repair", "keep this command running", "statnet up --dir "+cli.QuotePath(c.dir))
+	inOrder(t, c.ForDamage(file), "statnet verifier repair", "while this command runs", "statnet up --dir "+cli.QuotePath(c.dir))
 	must.Lacks(t, c.ForDamage(file), "stop")
 
 	description := filepath.Join(c.dir, nodeconfig.ClusterDir, "ward.yaml")
 	testkit.Edit(t, description, func(text []byte) []byte { return append(text, "host: 127.0.0.1\n"...) })
-	inOrder(t, c.ForRepairWhileRunning(), "stop statnet up", "afterwards: statnet up", "if the ledger is damaged, up cannot start this verifier")
+	inOrder(t, c.ForRepairWhileRunning(), "stop statnet up", "afterwards: statnet up")
 	must.Contains(t, c.ForRepairWithoutPeers(), "statnet up --dir "+cli.QuotePath(c.dir))
 	testkit.Write(t, description, testkit.Read(t, "../../deploy/study.yaml"))
 	must.Lacks(t, c.ForRepairWithoutPeers(), "statnet up") // a founded cluster's verifiers run on other machines
-	inOrder(t, c.ForRepairWhileRunning(), "stop statnet up", "afterwards: statnet up")
-	must.Lacks(t, c.ForRepairWhileRunning(), "a last run")
 
 	c.Node.Dir = t.TempDir() // outside any ward
-	inOrder(t, c.ForDamage(file), "statnet verifier repair", "before that: stop statnet verifier", "afterwards: statnet verifier --config")
+	inOrder(t, c.ForDamage(file), "statnet verifier repair", " && statnet verifier --config")
 	inOrder(t, c.ForRepairWhileRunning(), "stop statnet verifier, then run this command again", "afterwards: statnet verifier --config")
 	must.Lacks(t, c.ForRepairWithoutPeers(), "statnet up")
 }
@@ -81,7 +79,7 @@ func TestALostVerifierOfAWardReturnsByARestore(t *testing.T) {
 	t.Parallel()
 	c := newComputer(t)
 	ward := cli.QuotePath(c.dir)
-	const manual = `docs/backup.md, "Restore a ward's computer in place"`
+	const manual = `"Restore a ward's computer in place" in docs/backup.md`
 	inOrder(t, c.ForLostVerifier(), "carry on meanwhile", "Make a backup: statnet up --backup-to DIR", manual)
 	must.Lacks(t, c.ForLostVerifier(), "--restore")
 
@@ -95,6 +93,21 @@ func TestALostVerifierOfAWardReturnsByARestore(t *testing.T) {
 
 	must.OK(t, os.Remove(c.operator)) // which a verifier's service cannot read
 	inOrder(t, c.ForLostVerifier(), "has no backup, run statnet up --backup-to DIR", "statnet up --restore DIR --check", manual)
+}
+
+func TestNoFileIsMovedBeforeItsBackupIsChecked(t *testing.T) {
+	t.Parallel()
+	w := write(t, provision.Spec{Verifiers: 3, BasePort: 1})
+	for _, tt := range []struct{ id, file, check, heading string }{
+		{"v1", "raft.db", "statnet up --restore v1.age --check", "Restore a verifier"},
+		{"s1", "record.key", "statnet up --restore FILE --check", "Restore a node's keys"},
+		{"gw-1", "gateway.db", "calls the backup current", "A gateway's database is damaged or outdated"},
+	} {
+		f := read(t, w, tt.id)
+		remedy := node.Remedies{Node: f.Node, Roster: f.Cluster}.ForDamage(tt.file)
+		inOrder(t, remedy, tt.check, tt.heading)
+		must.Lacks(t, remedy, " away")
+	}
 }
 
 func TestNoRestoreIsAdvisedThatWouldBeRefused(t *testing.T) {
@@ -116,7 +129,7 @@ func TestANodeWithADamagedKeyNamesItsBackup(t *testing.T) {
 		testkit.Write(t, file, make([]byte, len(intact)))
 		_, err := f.Open(t, nil)
 		must.Equal(t, cli.CodeOf(err), cli.Usage)
-		must.Contains(t, nextOf(t, err), "move only that node.yaml away", "statnet restore FILE")
+		must.Contains(t, nextOf(t, err), "statnet up --restore FILE --check", "Restore a node's keys")
 		must.Contains(t, node.CheckKeys(f.Node).Error(), file)
 		testkit.Write(t, file, intact)
 	}

@@ -41,7 +41,7 @@ func TestOnlyACurrentBackupIsOK(t *testing.T) {
 		"stale since 2026-12-01T02:00:00Z":   {backup.Report{Dir: dir, Saved: now.Add(-time.Hour)}, cli.Unavailable},
 		"--backup-to /mnt/nas":               {backup.Report{Dir: dir, Saved: now, Fault: backup.ErrAbsent.Error()}, cli.Unavailable},
 		"restore it from that backup":        {backup.Report{Dir: dir, Fault: dir + ": " + backup.ErrAhead.Error()}, cli.Unavailable},
-		"sudo statnet restore FILE":          {backup.Report{Dir: dir, Saved: now, Deposits: deposits(time.Hour)}, cli.Unavailable},
+		"Restore a gateway":                  {backup.Report{Dir: dir, Saved: now, Deposits: deposits(time.Hour)}, cli.Unavailable},
 		"keys would not restore: empty":      {backup.Report{Dir: dir, Saved: now, KeysFault: "empty"}, cli.Unavailable},
 		"cannot restore gw-1: empty":         {backup.Report{Dir: dir, Saved: now, Damaged: map[string]string{"gw-1": "empty"}}, cli.Unavailable},
 		"refused a deposit of gw-2: full":    {backup.Report{Dir: dir, Saved: now, Refused: map[string]string{"gw-2": "full"}}, cli.Unavailable},

@@ -30,8 +30,8 @@ func ServiceOf(n *config.Node) Service {
 // WardUnit returns the systemd unit of the service in the ward of [SystemWard].
 func (s Service) WardUnit() string { return "statnet-ward-" + s.Command + "@" + s.ID }
 
-// unit returns the service's systemd unit, or "" if systemd does not run it.
-func (s Service) unit() string {
+// Unit returns the service's systemd unit, or "" if systemd does not run it.
+func (s Service) Unit() string {
 	switch {
 	case disk.SameFile(s.Dir, SystemDir):
 		return "statnet-" + s.Command
@@ -76,8 +76,8 @@ func (s Service) Start() string {
 	case s.isEnrolledGateway():
 	case ward != "":
 		return UpCommand(ward)
-	case s.unit() != "":
-		return "sudo systemctl start " + s.unit()
+	case s.Unit() != "":
+		return "sudo systemctl start " + s.Unit()
 	}
 	return "statnet " + s.Command + " --config " + cli.QuotePath(filepath.Join(s.Dir, "node.yaml"))
 }
@@ -85,14 +85,14 @@ func (s Service) Start() string {
 // IsChildOfUp reports whether statnet up runs the service in the foreground. It then stops only together
 // with the other nodes of its computer, and up restarts it whenever it ends.
 func (s Service) IsChildOfUp() bool {
-	return s.unit() == "" && WardOf(s.Dir) != "" && !s.isEnrolledGateway()
+	return s.Unit() == "" && WardOf(s.Dir) != "" && !s.isEnrolledGateway()
 }
 
 // Stop says how to stop the service.
 func (s Service) Stop() string {
 	switch {
-	case s.unit() != "":
-		return "sudo systemctl stop " + s.unit()
+	case s.Unit() != "":
+		return "sudo systemctl stop " + s.Unit()
 	case s.IsChildOfUp():
 		return "stop statnet up"
 	}
@@ -102,8 +102,8 @@ func (s Service) Stop() string {
 // Log says where the service's log is.
 func (s Service) Log() string {
 	switch ward := WardOf(s.Dir); {
-	case s.unit() != "":
-		return "sudo journalctl -u " + s.unit()
+	case s.Unit() != "":
+		return "sudo journalctl -u " + s.Unit()
 	case ward != "" && !s.isEnrolledGateway():
 		return "read " + filepath.Join(ward, LogDir, s.ID+".log")
 	}
