@@ -9,8 +9,8 @@ import (
 	"statnet/test/level"
 )
 
-// perLeaf is the memory that a leaf occupies permanently: its idempotency key, in a map that grows by
-// doubling (chain/DESIGN.md).
+// perLeaf is the memory that a leaf occupies until it is pruned: its idempotency key, in a map that grows by
+// doubling.
 const perLeaf = 160
 
 // TestSoak writes and reads at a ward's pace and compares each verifier's resources after a warm-up

@@ -48,8 +48,8 @@ block() {
 # with_fingerprint copies lines of the manual, with the fingerprint that enroll has printed into $base/enrolled.
 with_fingerprint() { sed "s/FINGERPRINT/$(grep -om1 -- '--fingerprint [^ ]*' "$base/enrolled" | cut -d' ' -f2)/"; }
 
-# stock_strap GATEWAY NUMBER numbers a strap as the manual does. It is synthetic, because these machines have no Bluetooth adapter.
-stock_strap() { on "$1" "$(block 'Number the straps' 1 | grep assign | sed -E "s/strap-7 .*/strap-$2 --synthetic/")"; }
+# number_patch GATEWAY NUMBER numbers a strap as the manual does. It is synthetic, because these machines have no Bluetooth adapter.
+number_patch() { on "$1" "$(block 'Number the patches' 1 | grep assign | sed -E "s/strap-7 .*/strap-$2 --synthetic/")"; }
 
 # is_free COMPUTER NUMBER reports whether a gateway reports that strap, and records nobody with it.
 is_free() { on "$1" "sudo statnet status --patches --output json" | jq --exit-status "any(.patches[]; .strap == $2 and .patient == \"strap-$2\")"; }

@@ -100,8 +100,8 @@ follow_patient() {
 	began=$(utc) before=$(pids)
 
 	step "two straps are numbered"
-	stock_strap gw-1 7
-	stock_strap gw-2 12
+	number_patch gw-1 7
+	number_patch gw-2 12
 	await is_free admin 7
 	await is_free admin 12
 

@@ -61,7 +61,7 @@ window="--from $(iso $((end - 900))) --to $(iso $end)"
 join_gateway gw-1 p-0001 p-0002 p-0003
 await sums
 cp "$base/said" "$base/before"
-on home "$(block 'Silent straps' 1 | head -n 1)" > /dev/null
+on home "$(block 'Silent patches' 1 | head -n 1)" > /dev/null
 set_up_notices before
 
 step "raft.db is damaged, and the other verifiers carry on"

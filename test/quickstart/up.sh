@@ -23,7 +23,7 @@ running() { inside home systemctl list-units --state running --no-legend 'statne
 # The second gateway's patients joined the cohort after their history, so the fixed window names its patients.
 end=$((($(date +%s) - 200) / 300 * 300))
 window="--from $(date -u -d "@$((end - 600))" +%FT%TZ) --to $(date -u -d "@$end" +%FT%TZ) $(echo --patient=p-000{1..4})"
-querier=home query=$(block 'Admit the first resident' 2)
+querier=home query=$(block 'Admit the first patient' 2)
 
 # sums STATUS prints the sums of the fixed window, if the result is whole and has that status.
 # It is partial until the gateways have proven their history.
@@ -39,8 +39,8 @@ same_numbers() {
 # lend_straps follows the manual from two numbered straps to a discharge.
 lend_straps() {
 	step "a resident borrows a strap of each gateway"
-	stock_strap gw-1 7
-	stock_strap gw-2 12
+	number_patch gw-1 7
+	number_patch gw-2 12
 	await is_free home 7
 	await is_free home 12
 	on home "$(block 'Admit a patient' 1)" > "$base/said"
@@ -125,10 +125,10 @@ on home "$(line 'Add a doctor' 1 approve)" > /dev/null
 refused 4 on home "$query"
 says 'this folder has an earlier key' > /dev/null
 if on home "sudo statnet up" | grep 'statnet query'; then fail "up prints a query for the folder that dr-a has left"; fi
-querier=dr-a query=$(block 'Admit the first resident' 1)
+querier=dr-a query=$(block 'Admit the first patient' 1)
 
 step "both watches run as services"
-on home "$(block 'Silent straps' 1 | head -n 1)" > /dev/null
+on home "$(block 'Silent patches' 1 | head -n 1)" > /dev/null
 on home "echo http://127.0.0.1:9/nurses > nurses.url; echo http://127.0.0.1:9/alive > alive.url; $(block 'Send notices to a telephone' 1)" > /dev/null
 tries_to_deliver() { inside "$1" journalctl --unit "$2" | grep 'a notice is not delivered.*127.0.0.1:9'; }
 patience=120 await tries_to_deliver home statnet-ward-notify@op-1

@@ -12,34 +12,31 @@ import (
 	"statnet/test/must"
 )
 
-const troubleshooting = "docs/troubleshooting.md"
-
-// citedSection matches the page's name, and captures the heading that is quoted before it, or
-// the mark of an anchor after it.
-var citedSection = regexp.MustCompile(`(?:"([^"]+)" in )?` + regexp.QuoteMeta(troubleshooting) + `(#?)`)
+// citedSection captures the heading that is quoted before the name of a page of remedies, and that name.
+var citedSection = regexp.MustCompile(`(?:"([^"]+)" in )?(docs/(?:troubleshooting|backup)\.md)`)
 
 // TestMessagesQuoteAHeadingOfTroubleshooting checks that every message that sends its reader to the
-// troubleshooting page says to which section, and that the page has that section.
+// troubleshooting or the backup page says to which section, and that the page has that section.
 func TestMessagesQuoteAHeadingOfTroubleshooting(t *testing.T) {
 	t.Chdir(root)
-	text, citations := read(t, troubleshooting), 0
+	citations := 0
 	for _, file := range files(t, ".go") {
-		if strings.HasSuffix(file, "_test.go") || !strings.Contains(read(t, file), troubleshooting) {
+		isHelp := file == "commands/usage.go" // the test of the help checks its anchors
+		if isHelp || strings.HasSuffix(file, "_test.go") || !strings.Contains(read(t, file), "docs/") {
 			continue
 		}
 		for _, m := range citedSection.FindAllStringSubmatch(stringLiterals(t, file), -1) {
 			citations++
-			switch {
-			case m[2] != "" && file == "commands/usage.go": // the test of the help checks its anchors
-			case m[1] == "":
-				t.Errorf(`%s cites no section, want "HEADING" in %s within one string literal`, file, troubleshooting)
-			case !strings.Contains(text, "# "+m[1]+"\n"):
-				t.Errorf("%s quotes %q, which is no heading of %s", file, m[1], troubleshooting)
+			switch heading, page := m[1], m[2]; {
+			case heading == "":
+				t.Errorf(`%s cites no section, want "HEADING" in %s within one string literal`, file, page)
+			case !strings.Contains(read(t, page), "# "+heading+"\n"):
+				t.Errorf("%s quotes %q, which is no heading of %s", file, heading, page)
 			}
 		}
 	}
 	if citations == 0 {
-		t.Errorf("no message cites %s", troubleshooting)
+		t.Error("no message cites a page of remedies")
 	}
 }
 
