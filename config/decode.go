@@ -13,6 +13,8 @@ import (
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
+
+	"statnet/internal/bom"
 )
 
 // maxNesting bounds the nesting of brackets and list dashes. Valid files need five levels. The
@@ -271,4 +273,50 @@ func (d *decoder) decodeSequence(seq *ast.SequenceNode, at place, v reflect.Valu
 		}
 		d.decodeValue(item, at, v.Index(i), fmt.Sprintf("%s[%d]", path, i), f)
 	}
+}
+
+// DecodeList strictly decodes a document that is a list into the slice of structs that into points
+// to. If check is not nil, it is called with the slice filled, and reports invalid values by key,
+// such as "[2].frame.len". Its reports get their line numbers and are joined with those of the
+// decoder.
+//
+// A field with the tag quoted:"true" takes only text in quotes.
+func DecodeList(file string, data []byte, into any, check func(report func(key, message, example string))) error {
+	d, body := newDecoder(file, bom.Decode(data))
+	if body == nil {
+		return d.problems
+	}
+	v := reflect.ValueOf(into).Elem()
+	seq, ok := body.(*ast.SequenceNode)
+	if !ok {
+		d.fail("", placeOf(tokenOf(body)), "- {id: my-patch}", "%s", mismatch(body, "a list"))
+		return d.problems.err()
+	}
+	d.decodeSequence(seq, placeOf(tokenOf(body)), v, "", field{})
+	d.problems.sort()
+	var values Problems
+	for i := range v.Len() {
+		checkTags(v.Index(i), fmt.Sprintf("[%d]", i), &values)
+	}
+	if check != nil {
+		check(func(key, message, example string) { values.add(key, example, "%s", message) })
+	}
+	return d.doc.joinProblems(d.problems, values)
+}
+
+// inQuotes reports whether a scalar was written in quotes.
+func inQuotes(n ast.Node) bool {
+	s, ok := n.(*ast.StringNode)
+	return ok && (s.Token.Type == token.DoubleQuoteType || s.Token.Type == token.SingleQuoteType)
+}
+
+// byteOrderMark names the byte order mark at the start of data, or returns "". The bytes of
+// cluster.yaml and of a policy document are signed, so they are refused with one rather than decoded.
+func byteOrderMark(data []byte) string {
+	for mark, name := range map[string]string{"\xef\xbb\xbf": "UTF-8 with a byte order mark", "\xff\xfe": "UTF-16", "\xfe\xff": "UTF-16"} {
+		if bytes.HasPrefix(data, []byte(mark)) {
+			return name
+		}
+	}
+	return ""
 }

@@ -1,16 +1,26 @@
 package dashboard
 
 import (
+	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
+	"fmt"
+	"html/template"
 	"io/fs"
+	"net"
 	"net/http"
+	"net/netip"
 	"os"
+	"os/exec"
 	"os/user"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -19,6 +29,7 @@ import (
 	"statnet/internal/disk"
 	"statnet/roles/node"
 	"statnet/roles/node/nodeconfig"
+	"statnet/roles/querier/report"
 )
 
 // launcher is `statnet dashboard --open`, which the icon runs.
@@ -157,4 +168,173 @@ func (l *launcher) signIn(ctx context.Context, file string) error {
 		w.Header().Set("Content-Length", "0")
 		w.WriteHeader(http.StatusSeeOther)
 	})
+}
+
+// addressFile is where a running dashboard keeps its one-time address for the icon. It is a held file (see
+// [disk.WriteHeld]), because any user may listen on the port of a dashboard that has died.
+type addressFile struct {
+	path  string
+	group int // whose members may read it; negative for none
+
+	release   func() // nil before the first write
+	hasFailed bool   // the last write
+}
+
+func ownAddressFile(n *config.Node) *addressFile {
+	return &addressFile{path: filepath.Join(n.DataDir, "dashboard.address"), group: -1}
+}
+
+func (f *addressFile) write(address string) error {
+	release, err := disk.WriteHeld(f.path, []byte(address), f.group)
+	f.hasFailed = err != nil
+	if err != nil {
+		return err
+	}
+	if f.release != nil {
+		f.release()
+	}
+	f.release = release
+	return nil
+}
+
+// isOutdated reports whether the file has an address that was used. f may be nil.
+func (f *addressFile) isOutdated() bool { return f != nil && f.hasFailed }
+
+func (f *addressFile) remove() {
+	_ = os.Remove(f.path) // the release suffices
+	f.release()
+}
+
+var oneTimeAddress = regexp.MustCompile(`^http://127\.0\.0\.1:\d+/enter/[A-Z2-7]+$`)
+
+// readAddress returns the address in a dashboard's file. The error is [fs.ErrNotExist] if that dashboard does not run.
+func readAddress(path string) (string, error) {
+	text, err := disk.ReadHeld(path)
+	if err != nil {
+		return "", err
+	}
+	if !oneTimeAddress.Match(text) {
+		return "", fmt.Errorf("read %s: want the address of a dashboard on 127.0.0.1", path)
+	}
+	return string(text), nil
+}
+
+// withdrawingListener withdraws the dashboard's address before it gives up the port.
+type withdrawingListener struct {
+	net.Listener
+	server *server
+}
+
+func (l withdrawingListener) Close() error {
+	l.server.withdrawAddress()
+	return l.Listener.Close()
+}
+
+// failurePage has its style within, because nothing serves a second request.
+var failurePage = template.Must(template.New("").Parse(`<!doctype html>
+<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
+<meta name="color-scheme" content="light dark"><link rel="icon" href="data:,"><title>The dashboard cannot be opened · statnet</title><style>{{.Style}}</style></head>
+<body><main><div><h1>The dashboard cannot be opened</h1><p class="lead">Problem: {{.What}}.</p></div>
+<section class="card">{{with .Detail}}<pre>{{.}}</pre>{{end}}{{with .Cause}}<p><b>Cause:</b> {{.}}.</p>{{end}}<p><b>Next:</b> {{.Next}}</p></section></main></body></html>
+`))
+
+// writeFailure answers with a page that says what a terminal would show of err.
+func writeFailure(w http.ResponseWriter, err error) {
+	known, ok := errors.AsType[*cli.Error](err)
+	if !ok {
+		known = &cli.Error{What: err.Error(), Next: "click the icon again, and show this page to the operator if it returns"}
+	}
+	var page bytes.Buffer
+	if err := failurePage.Execute(&page, map[string]any{"Style": report.Page{}.Style(), "What": known.What, "Cause": known.Cause, "Next": known.Next, "Detail": known.Detail}); err != nil {
+		page.WriteString(template.HTMLEscapeString(known.Error()))
+	}
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.Header().Set("Content-Length", strconv.Itoa(page.Len()))
+	_, _ = page.WriteTo(w)
+}
+
+// A dashboard's address grants access, so it cannot be the browser's argument, which every user can read. Nor can it be
+// in a redirecting file: a browser that is a snap reads none in /run, /tmp or a hidden folder. The browser therefore gets
+// the address of a port that answers only its own user, and only once:
+//
+//	xdg-open http://127.0.0.1:PORT/ ─▶ the dashboard's one-time address, or a page that says why not
+
+// browserWait limits the wait for a browser that is starting.
+const browserWait = 2 * time.Minute
+
+// handover passes one response to the browser of a user.
+type handover struct {
+	uid  int
+	open func(address string) error // starts the browser, and may return only when that ends
+}
+
+func runXDGOpen(address string) error { return exec.Command("xdg-open", address).Run() }
+
+// show opens the browser, and returns when page has answered it.
+func (h handover) show(ctx context.Context, page http.HandlerFunc) error {
+	lis, err := net.Listen("tcp4", "127.0.0.1:0")
+	if err != nil {
+		return fmt.Errorf("listen for the browser: %w", err)
+	}
+	own := lis.Addr().String()
+	answered := make(chan struct{})
+	markAnswered := sync.OnceFunc(func() { close(answered) })
+	srv := &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Cache-Control", "no-store")
+		if r.Host != own || !isConnectionOf(h.uid, r.RemoteAddr, own) {
+			http.Error(w, "This address is for the user who has clicked the statnet icon. Click the icon yourself.", http.StatusForbidden)
+			return
+		}
+		page(w, r)
+		_ = http.NewResponseController(w).Flush() // before the server closes
+		markAnswered()
+	})}
+	var serving sync.WaitGroup
+	defer serving.Wait()
+	defer srv.Close()
+	serving.Go(func() { _ = srv.Serve(lis) })
+	failed := make(chan error, 1)
+	go func() {
+		if err := h.open("http://" + own + "/"); err != nil {
+			failed <- err
+		}
+	}()
+	select {
+	case <-answered:
+		return nil
+	case err := <-failed:
+		return fmt.Errorf("%w: %w", errNoBrowser, err)
+	case <-time.After(browserWait):
+		return fmt.Errorf("%w within %v", errNoBrowser, browserWait)
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+var errNoBrowser = errors.New("xdg-open has opened no browser")
+
+// isConnectionOf reports whether the client's end of an established IPv4 connection on this computer belongs to a user.
+func isConnectionOf(uid int, client, server string) bool {
+	table, err := os.ReadFile("/proc/net/tcp")
+	if err != nil {
+		return false
+	}
+	const established = "01" // the kernel lists a closed socket as root's
+	from, to := procAddress(client), procAddress(server)
+	for line := range strings.Lines(string(table)) {
+		fields := strings.Fields(line) // sl local_address rem_address st queues timer retransmits uid
+		if len(fields) > 7 && fields[1] == from && fields[2] == to && fields[3] == established {
+			return fields[7] == strconv.Itoa(uid)
+		}
+	}
+	return false
+}
+
+// procAddress returns an IPv4 address with its port as /proc/net/tcp writes it, and "" for anything else.
+func procAddress(address string) string {
+	a, err := netip.ParseAddrPort(address)
+	if err != nil || !a.Addr().Is4() {
+		return ""
+	}
+	return fmt.Sprintf("%08X:%04X", binary.NativeEndian.Uint32(a.Addr().AsSlice()), a.Port())
 }

@@ -1,6 +1,8 @@
 package roster
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -8,6 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/roles/node/health"
 	"statnet/roles/node/numbered"
 )
 
@@ -145,4 +148,127 @@ func (l loan) stepUntilConfirmed() string {
 
 func (l loan) stepOnceConfirmed() string {
 	return fmt.Sprintf("%s has confirmed the loan: put %s on %s", l.gateway, l.patch, l.patient)
+}
+
+// A gateway reports within seconds of a new policy, and every minute in any case.
+const (
+	confirmPoll    = 2 * time.Second
+	confirmTimeout = 90 * time.Second
+)
+
+const chooseAnotherPatch = "check the number on the patch; statnet status --patches lists the free ones"
+
+// BusyPatchError is the cause of a refused loan that staff can resolve themselves. One of its last three fields is set.
+type BusyPatchError struct {
+	Number       numbered.Patch
+	Wearer       string // to whom the policy lends it
+	Gateway      string // to which it belongs, if that is not the patient's
+	JustReturned bool   // its gateway still records it for its former wearer
+}
+
+// Error names the patch.
+func (e *BusyPatchError) Error() string { return e.Number.String() + " is not free at this gateway" }
+
+// ErrNeedsOperator is wrapped by a refusal whose next step only the operator can take.
+var ErrNeedsOperator = errors.New("the operator must act")
+
+// check returns why the gateways' reports forbid a loan, or nil. The policy alone cannot show that a patch is
+// free, because a gateway that is offline goes on recording it for its former wearer.
+func (l loan) check(reports *health.Patches, now time.Time) error {
+	own := slices.DeleteFunc(slices.Clone(reports.Patches), func(x health.Patch) bool { return x.Gateway != l.gateway })
+	if len(own) == 0 {
+		return l.refuse(cli.Unavailable, l.gateway+" has reported no stock: it is off, has just started, or has none", "statnet status")
+	}
+	if slices.ContainsFunc(own, func(x health.Patch) bool { return !x.IsLive(now) }) {
+		return l.refuse(cli.Unavailable, l.gateway+" is off or has sent no current report, so it may still record "+l.patch.Label()+" for another patient", "statnet status")
+	}
+	hers := stateOf(own, l.patient)
+	if hers.HasOwnEntry() {
+		return l.refuse(cli.Usage, fmt.Sprintf("%s has a patch of her own on %s, which a loan cannot override", l.patient, l.gateway),
+			fmt.Sprintf("on %s: sudo statnet patch remove %s; then try again", l.gateway, l.patient), ErrNeedsOperator)
+	}
+	holders := slices.DeleteFunc(slices.Clone(reports.Patches), func(x health.Patch) bool { return x.Number != l.patch })
+	switch {
+	case len(holders) > 1:
+		return l.refuse(cli.Usage, fmt.Sprintf("both %s and %s have that number", holders[0].Gateway, holders[1].Gateway),
+			"on one of them: sudo statnet patch remove "+l.patch.Label()+"; then assign that patch under a new number", ErrNeedsOperator)
+	case len(holders) == 0:
+		return l.refuse(cli.Usage, l.gateway+" has no "+l.patch.Label(), chooseAnotherPatch)
+	case holders[0].Gateway != l.gateway:
+		return l.refuse(cli.Usage, fmt.Sprintf("it belongs to %s, not to %s", holders[0].Gateway, l.gateway), chooseAnotherPatch,
+			&BusyPatchError{Number: l.patch, Gateway: holders[0].Gateway})
+	case !holders[0].IsFreePatch() && holders[0].Patient != l.patient:
+		return l.refuse(cli.Unavailable, fmt.Sprintf("%s still records it for %s", l.gateway, holders[0].Patient), "try again in a minute",
+			&BusyPatchError{Number: l.patch, JustReturned: true})
+	case holders[0].MadeUp && wearsRealPatch(hers):
+		return l.refuse(cli.Usage, "it is synthetic, and "+l.patient+" wears a real one", chooseAnotherPatch)
+	}
+	return nil
+}
+
+func (l loan) refuse(code cli.Code, cause, next string, wrapped ...error) error {
+	return &cli.Error{Code: code, What: l.patch.String() + " cannot be lent", Cause: cli.Printable(cause), Next: next, Err: errors.Join(wrapped...)}
+}
+
+// stateOf returns what one gateway's report says about a patient, and the zero value if it lacks her.
+func stateOf(report []health.Patch, patient string) health.PatchState {
+	if i := slices.IndexFunc(report, func(x health.Patch) bool { return x.Patient == patient }); i >= 0 {
+		return report[i].PatchState
+	}
+	return health.PatchState{}
+}
+
+func wearsRealPatch(s health.PatchState) bool { return s.Number != numbered.None && !s.MadeUp }
+
+// loanCheck fetches the reports, and returns a function that applies [loan.check] to all loans of a change.
+func (l *ledger) loanCheck(ctx context.Context) (func([]loan) error, error) {
+	reports, err := l.reports(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return func(loans []loan) error {
+		for _, x := range loans {
+			if err := x.check(reports, l.now()); err != nil {
+				return err
+			}
+		}
+		return nil
+	}, nil
+}
+
+// awaitConfirmation returns nil once a current report shows a loan that is on the ledger.
+func (l loan) awaitConfirmation(ctx context.Context, from *ledger) error {
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	cause := "its reports do not show it"
+	for {
+		if reports, err := from.reports(ctx); err == nil {
+			if reports.Confirms(l.gateway, l.patient, l.patch, from.now()) {
+				return nil
+			}
+			own := slices.DeleteFunc(slices.Clone(reports.Patches), func(x health.Patch) bool { return x.Gateway != l.gateway })
+			if why := stateOf(own, l.patient).Withheld; why != "" { // it may be about her former loan, so the wait goes on
+				cause = cli.Printable(why)
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return &cli.Error{Code: cli.Unavailable, What: fmt.Sprintf("the loan is on the ledger, but %s has not confirmed it: do NOT put %s on %s yet", l.gateway, l.patch, l.patient),
+				Cause: cause, Next: "statnet status --patches, or the same command again, which waits for " + l.gateway}
+		case <-time.After(confirmPoll):
+		}
+	}
+}
+
+// confirmLoan waits for the gateway if the outcome has put a loan in force, or has found it so.
+func (o *Outcome) confirmLoan(ctx context.Context, from *ledger) error {
+	isInForce := o.Leaf != nil || o.Unchanged
+	if o.loan == nil || !isInForce {
+		return nil
+	}
+	if err := o.loan.awaitConfirmation(ctx, from); err != nil {
+		return err
+	}
+	o.Next = append(without(o.Next, []string{o.loan.stepUntilConfirmed()}), o.loan.stepOnceConfirmed())
+	return nil
 }

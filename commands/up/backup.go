@@ -6,13 +6,16 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 	"unicode"
 
+	"statnet/chain"
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/roles/node"
@@ -254,5 +257,92 @@ func warnOfBackup(err error, c *console) {
 		c.warn("%v\n  %s", known, known.Next)
 	} else if err != nil {
 		c.warn("%v", err)
+	}
+}
+
+// saveKeys replaces the archive of keys in the backup.
+func (w *ward) saveKeys(folder backup.Folder, passphrase backup.Secret) error {
+	dir, err := filepath.Abs(w.dir)
+	if err != nil {
+		return err
+	}
+	cluster := filepath.Join(dir, nodeconfig.ClusterDir)
+	paths := []string{filepath.Join(dir, originalFile), filepath.Join(cluster, provision.WardFile),
+		filepath.Join(cluster, provision.ClusterFile), filepath.Join(cluster, provision.GenesisFile), filepath.Join(cluster, nodeconfig.ResearchMark)}
+	for _, local := range w.localNodes() {
+		if local.command == config.RoleGateway || !exists(w.folder(local.id)) { // the operator may delete a replaced node
+			continue
+		}
+		n, err := config.ReadNode(filepath.Join(cluster, local.id, provision.NodeFile))
+		if err != nil {
+			return fmt.Errorf("back up the keys of %s: %w", local.path, err)
+		}
+		if err := checkKeysOf(n); err != nil {
+			return err
+		}
+		paths = append(append(paths, backup.KeyFilesOf(n)...), filepath.Join(n.DataDir, pki.RenewedFile), filepath.Join(n.DataDir, chain.InstanceFile))
+		if n.Issuer.On() {
+			paths = append(paths, filepath.Join(n.Dir, backup.KeyFile))
+		}
+	}
+	var files []backup.File
+	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return !exists(path) }) {
+		name, err := filepath.Rel(dir, path)
+		if err != nil || !filepath.IsLocal(name) {
+			return fmt.Errorf("back up %s: it is not in the ward's folder", path)
+		}
+		files = append(files, backup.File{Name: name, Path: path})
+	}
+	return folder.WriteKeys(passphrase, files)
+}
+
+// checkKeysOf refuses the damaged or incomplete identity of a node, which would replace the intact one in the backup.
+func checkKeysOf(n *config.Node) error {
+	if err := node.CheckKeys(n); err != nil {
+		return &cli.Error{Code: cli.Unavailable, What: "the keys are not saved in the backup, because those of " + n.Path() + " are damaged", Cause: err.Error(), Err: err,
+			Next: nodeconfig.Sudo(nodeconfig.WardOf(n.Dir)) + "statnet doctor --config " + cli.QuotePath(n.File) + " prints the steps; if that node has left the roster, delete its folder"}
+	}
+	return nil
+}
+
+// explainPassphrase adds the remedy to an error that means that the ward's copy of the passphrase has changed.
+func (w *ward) explainPassphrase(chosen string, err error) error {
+	file, up := filepath.Join(w.dir, passphraseFile), nodeconfig.UpCommand(w.dir)
+	damage, isDamage := errors.AsType[*disk.DamageError](err)
+	isUnreadable := isDamage && damage.File == file
+	if !isUnreadable && !errors.Is(err, backup.ErrOtherPassphrase) {
+		return err
+	}
+	return &cli.Error{Code: cli.Unavailable, What: "the keys are not saved in " + chosen + ", because " + file + " has changed", Cause: err.Error(), Err: err,
+		Next: "copy the passphrase from the paper into that file, and run " + up + " --backup-to " + cli.QuotePath(chosen) +
+			". If the paper is lost, delete the file and choose a new folder: " + up + " --backup-to NEW-DIR"}
+}
+
+// mountTimeout is how long a disk may take to wake up, or a NAS to answer.
+const mountTimeout = 30 * time.Second
+
+// checkAnswers returns an error if the file system of the backup in a chosen folder hangs, as an NFS mount does while its
+// server is away. A file system that returns errors does answer.
+func checkAnswers(chosen string) error {
+	return awaitMount(chosen, func() {
+		_, _ = os.ReadDir(backup.FolderIn(chosen)) // the kernel may answer os.Stat from its cache
+	})
+}
+
+// awaitMount waits for a call on the file system of a chosen folder. The call cannot be cancelled, so it is left behind
+// after mountTimeout.
+func awaitMount(chosen string, call func()) error {
+	returned := make(chan struct{})
+	go func() {
+		defer close(returned)
+		call()
+	}()
+	select {
+	case <-returned:
+		return nil
+	case <-time.After(mountTimeout):
+		return &cli.Error{Code: cli.Unavailable, What: "reach the backup in " + chosen,
+			Cause: fmt.Sprintf("its disk or NAS has not answered for %v", mountTimeout),
+			Next:  "start the NAS, or mount it again; the issuer then continues the backup"}
 	}
 }

@@ -3,6 +3,7 @@ package ble
 import (
 	"cmp"
 	"math"
+	"time"
 )
 
 // Out receives the output of a [Timeline]. All functions are required. They are
@@ -188,4 +189,199 @@ func (t *Timeline) endSegment(cause string) {
 // nominal one. NaN, which cannot be stored, is implausible too.
 func (t *Timeline) implausiblePeriod(period float64) bool {
 	return !(math.Abs(period*float64(t.p.RateHz)/nsPerS-1) <= maxRateError)
+}
+
+// MaxSilence is how long a link may deliver no data before it is ended. Interference, or Wi-Fi on
+// the same chip, can hold up a good link for several seconds.
+const MaxSilence = 10 * time.Second
+
+const (
+	maxBacklogAge = 2 * int64(MaxSilence) // a backlog must have drained by then, ns
+	maxBacklog    = 4096                  // notifications
+)
+
+// backlog holds the notifications that follow a silence of a device without counter or clock,
+// until their arrival times show whether they were delayed or others were lost. The lateness of a
+// notification is reckoned as if nothing had been lost:
+//
+//	it falls to zero       nothing was lost, and the segment continues
+//	it stays level         the notifications are current, and begin a segment
+//	it falls and levels    some were lost, at an unknown place, so none can be dated
+type backlog[T any] struct {
+	held        []arrived[T]
+	unit        int64 // the least time that a lost notification would have covered, ns
+	least, most int64 // lateness, ns
+	level       int64 // lateness after its last change by more than unit
+	levelSince  int64 // boot ns
+}
+
+type arrived[T any] struct {
+	value T
+	at    Stamp
+}
+
+// add holds a notification. unit is the shortest frame or interval in it, in ns.
+func (b *backlog[T]) add(value T, at Stamp, lateness, unit int64) {
+	if len(b.held) == 0 {
+		*b = backlog[T]{unit: unit, least: lateness, most: lateness, level: lateness, levelSince: int64(at.Boot)}
+	}
+	b.held = append(b.held, arrived[T]{value, at})
+	b.unit, b.least, b.most = min(b.unit, unit), min(b.least, lateness), max(b.most, lateness)
+	if lateness < b.level-b.unit || lateness > b.level+b.unit {
+		b.level, b.levelSince = lateness, int64(at.Boot)
+	}
+}
+
+// isComplete reports whether the notifications leave no room for a lost one. The margin of a
+// quarter allows for the drift of the device's clock.
+func (b *backlog[T]) isComplete() bool { return len(b.held) > 0 && b.least < b.unit*3/4 }
+
+// isDecided reports whether further notifications would tell no more: the backlog is complete, or
+// its lateness has been level for wait ns, or it has reached its bounds.
+func (b *backlog[T]) isDecided(now Stamp, wait int64) bool {
+	return len(b.held) > 0 && (b.isComplete() || int64(now.Boot)-b.levelSince >= wait ||
+		int64(now.Boot-b.held[0].at.Boot) >= maxBacklogAge || len(b.held) >= maxBacklog)
+}
+
+// take empties the backlog. It returns the notifications that can be dated, and whether they
+// continue the segment.
+func (b *backlog[T]) take() (dated []arrived[T], continues bool) {
+	if continues = b.isComplete(); continues || b.most-b.least <= b.unit {
+		dated = b.held
+	}
+	*b = backlog[T]{}
+	return dated, continues
+}
+
+// place timestamps the samples of a frame and delivers them. step is the
+// advance of the device's clock since the previous frame.
+func (t *Timeline) place(d *Decoded, at Stamp, v verdict, step int64) {
+	n := int64(len(d.Counts))
+	switch {
+	case !t.hasTime():
+		t.placeCounted(d, at, n)
+		return
+	case !t.hasFineClock():
+		t.placeCoarse(d, at, n)
+		return
+	case v != frameContinues:
+		t.hold(d)
+	default:
+		period := float64(step) / float64(n)
+		t.period += float64((period - t.period) / 16) // smooth: for the first frame of a segment that has no second
+		t.release(period)
+		t.emit(d.Counts, d.hole[:n], t.times.add(piece{t.index, n, t.dev - int64(math.Round(float64(n-1)*period)), step}))
+	}
+	t.devLast = t.dev
+	t.wall.arrive(at, t.dev)
+}
+
+// hold keeps the first frame of a segment until the second gives its period.
+func (t *Timeline) hold(d *Decoded) {
+	t.held = append(t.held[:0], d.Counts...)
+	t.heldHoles = append(t.heldHoles[:0], d.hole[:len(d.Counts)]...)
+	t.heldTS = t.dev
+}
+
+func (t *Timeline) release(period float64) {
+	if n := int64(len(t.held)); n > 0 {
+		p := t.times.add(piece{t.index, n, t.heldTS - int64(math.Round(float64(n-1)*period)), int64(math.Round(float64(n) * period))})
+		held := t.held
+		t.held = t.held[:0]
+		t.emit(held, t.heldHoles, p)
+	}
+}
+
+// flushHeld delivers a held first frame that no second frame follows.
+func (t *Timeline) flushHeld() { t.release(t.period) }
+
+func (t *Timeline) placeCoarse(d *Decoded, at Stamp, n int64) {
+	stamped := t.index
+	if t.p.Frame.Time.Of == "last" {
+		stamped += n - 1
+	}
+	p, period := t.times.addCoarse(t.index, n, stamped, t.dev, t.period)
+	if !t.implausiblePeriod(period) {
+		t.period = period
+	}
+	t.devLast = p.at(p.first + n - 1)
+	t.wall.arrive(at, t.devLast)
+	t.emit(d.Counts, d.hole[:n], p)
+}
+
+// placeCounted places the samples of a device without a clock by counting them.
+func (t *Timeline) placeCounted(d *Decoded, at Stamp, n int64) {
+	t.clock += n
+	span := int64(math.Round(float64(n) * t.period))
+	p := t.times.add(piece{t.index, n, t.dev - int64(math.Round(float64(n-1)*t.period)), span})
+	t.devLast = t.dev
+	t.wall.arrive(at, t.devLast)
+	t.emit(d.Counts, d.hole[:n], p)
+	estimate, ok := t.blocks.arrive(t.clock, int64(at.Boot), t.period)
+	switch {
+	case !ok:
+	case t.implausiblePeriod(estimate):
+		t.count.Rates++
+		t.blocks.reset()
+		t.endSegment(GapRate)
+		t.broken = true
+	default:
+		t.period = estimate
+	}
+}
+
+// emit delivers the samples in runs, ending the segment at each missing one.
+func (t *Timeline) emit(counts []int32, holes []bool, p piece) {
+	for i := 0; i < len(counts); {
+		j := i
+		for j < len(counts) && holes[j] == holes[i] {
+			j++
+		}
+		if holes[i] {
+			t.endAtHole(p, int64(i))
+		} else {
+			t.emitRun(counts[i:j], p, int64(i))
+		}
+		i = j
+	}
+}
+
+// endAtHole ends the segment before sample i of a frame.
+func (t *Timeline) endAtHole(p piece, i int64) {
+	if t.index == 0 {
+		return
+	}
+	t.end, t.cause = max(t.wall.micros(p.at(p.first+i)), t.end), GapInvalid
+	t.index = 0 // before End, for which Now is the hole's begin, not the frame's end
+	t.out.End()
+	t.times.reset()
+}
+
+// emitRun delivers consecutive samples, starting at sample i of a frame. It
+// begins a segment if none is open.
+func (t *Timeline) emitRun(counts []int32, p piece, i int64) {
+	if t.index == 0 {
+		from := t.wall.micros(p.at(p.first + i))
+		if from < t.end-int64(sysStep)/1000 {
+			t.count.Waiting++ // the clock went back to labels that are taken
+			t.times.reset()
+			return
+		}
+		if from < t.end {
+			t.wall.push(t.end - from + 1)
+			from = t.end
+		}
+		t.from = from
+		if t.end != 0 && from > t.end {
+			t.out.Gap(t.end, from, t.cause)
+		}
+		t.cause = ""
+		if p.first+i != 0 { // behind a hole, the frame's rest counts from 0
+			t.times.reset()
+			q := piece{0, p.n - i, p.at(p.first + i), p.span * (p.n - i) / p.n}
+			t.times.add(q)
+		}
+	}
+	t.index += int64(len(counts))
+	t.out.Samples(counts)
 }

@@ -2,9 +2,11 @@ package table
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 
 	"statnet/internal/bom"
 )
@@ -179,4 +181,100 @@ func (d *document) nextElement(array span) bool {
 		d.peek()
 	}
 	return d.at < len(d.data)
+}
+
+// isIndex reports whether a key may be a row number or a time rather than a
+// name.
+func isIndex(key []byte) bool { return len(key) > 0 && key[0] >= '0' && key[0] <= '9' }
+
+// compareIndices orders row numbers, decimal seconds and ISO times.
+func compareIndices(a, b []byte) int {
+	digits := func(key []byte) int { return len(key) - len(bytes.TrimLeft(key, "0123456789")) }
+	return cmp.Or(cmp.Compare(digits(a), digits(b)), bytes.Compare(a, b))
+}
+
+// rewriteIndexed turns the next value into an array, in place, if it is a long object with ascending
+// indices as keys. Data frames are saved in this way: {"0": 812, "1": 830, ...}.
+func (s *scanner) rewriteIndexed(depth int) {
+	if s.peek() != '{' || s.countIndexed(depth) <= maxMessage {
+		return
+	}
+	ahead := *s
+	for more := ahead.enter(); more; more = ahead.next('}') {
+		from := ahead.at
+		ahead.key()
+		for i := from; i < ahead.at; i++ {
+			if s.data[i] != '\n' { // errors name lines
+				s.data[i] = ' '
+			}
+		}
+		ahead.skip(depth + 1)
+	}
+	s.data[s.at], s.data[ahead.at-1] = '[', ']'
+}
+
+// countIndexed returns the number of members of the next object, or 0 unless all its keys are ascending indices.
+func (s *scanner) countIndexed(depth int) (members int) {
+	ahead := *s
+	var last []byte
+	for more := ahead.enter(); more; more = ahead.next('}') {
+		key := ahead.key()
+		if !isIndex(key) || compareIndices(last, key) >= 0 {
+			return 0
+		}
+		ahead.skip(depth + 1)
+		last, members = key, members+1
+	}
+	if ahead.err != nil {
+		return 0
+	}
+	return members
+}
+
+// joinParallel makes one section of the arrays of plain values that have the same length and are
+// members of the same object, as in {"time": [...], "ecg": [...]}.
+func joinParallel(sections []jsonSection) (joined []jsonSection) {
+	for _, s := range sections {
+		i := slices.IndexFunc(joined, func(first jsonSection) bool {
+			a, b := first.spans[0], s.spans[0]
+			return first.isColumn() && s.isColumn() && first.shape != s.shape && first.shape.parent == s.shape.parent && a.scope == b.scope && a.length == b.length
+		})
+		if i < 0 {
+			joined = append(joined, s)
+		} else {
+			joined[i].beside = append(joined[i].beside, s)
+		}
+	}
+	return joined
+}
+
+// isColumn reports whether the section is a single keyed array of plain values.
+func (s jsonSection) isColumn() bool {
+	e := s.shape.element
+	return len(s.spans) == 1 && s.spans[0].length > 2 && s.shape.key != "" && e.element == nil && len(e.order) == 0
+}
+
+// appendParallel writes a section and the arrays beside it as the columns of one table.
+func (d *document) appendParallel(out []byte, s jsonSection) []byte {
+	out = d.appendNotes(AppendTitle(out, s.shape.parent.title()), s.spans[0].scope)
+	var columns []scanner
+	for _, c := range append([]jsonSection{s}, s.beside...) {
+		out = append(append(out, c.shape.heading()...), '\t')
+		columns = append(columns, scanner{data: d.data, at: int(c.spans[0].from) + 1})
+	}
+	for range s.spans[0].length {
+		out[len(out)-1] = '\n'
+		for i := range columns {
+			c := &columns[i]
+			if c.peek() == '{' { // an empty object
+				c.skip(0)
+			} else if v := c.plain(); string(v) != "null" {
+				out = appendCell(out, v)
+			}
+			c.next(']')
+			out = append(out, '\t')
+		}
+	}
+	out[len(out)-1] = '\n'
+	return out
 }

@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/chain/trend"
 	"statnet/crypto/zk"
+	"statnet/ecg"
 	"statnet/stat"
 	"statnet/store"
 )
@@ -281,4 +282,91 @@ func (g *Gateway) recordedSums(m member, b fsm.Bound) (store.Difference, error) 
 		return store.Difference{}, nil
 	}
 	return g.Store.RecordedSums(m.id, epochAt(b.Span.From), epochAt(b.Span.To))
+}
+
+// checkAllCounted declines a query that selects the sums of all intervals if they do not cover the
+// contribution, so that the querier can repeat it without them. An omission would take that time from
+// the other figures too.
+func (x *contribution) checkAllCounted() error {
+	lacksAccepted := x.window.All.N < x.window.N // older keys have committed only the accepted intervals
+	if x.lacksAll || lacksAccepted {
+		return decline(record.DeclinedNotCounted, "the sums of all intervals lack recordings of patient %s", x.logName())
+	}
+	return nil
+}
+
+// qualifies reports whether a contribution puts its patient into the answer. A pure bigeminy has no
+// accepted interval, and qualifies where the result shows all intervals. It does not in an audited
+// query, because she would give no cover for the others' accepted sums, and the query would differ
+// by her from the cohort's other statistics. In an audited query of the statistic patients, only
+// a patient with an analysable epoch has every figure, and so gives cover in whatever cell she lies.
+func (p *plan) qualifies(x *contribution) bool {
+	if p.spec.Statistic == stat.Patients {
+		return hasRecorded(x.window) && (x.window.Analysable > 0 || !p.query.Audited() || p.repeats(x.member))
+	}
+	showsRejected := p.spec.All && !p.query.Audited()
+	return hasBeats(x.window) || x.noted || showsRejected && x.window.All.N > 0
+}
+
+// The statistic patients covers exactly the recorded epochs, which have a beat in a good signal, accepted
+// or not. A gateway with proofs commits to the sums of these epochs alone, and disclosure control knows
+// only them. A pure bigeminy is therefore in an individual-level answer, and a patch that sends only noise is in none.
+
+// recordedBeats returns a patient's sums over her recorded epochs, whether or not the answer declares them.
+// The noise of other epochs would make her heart rate and her rejected share differ from the proven ones.
+func (g *Gateway) recordedBeats(m member, b fsm.Bound) (store.Difference, error) {
+	if b.Span.Empty() {
+		return store.Difference{}, nil
+	}
+	return g.Store.RecordedBeats(m.id, epochAt(b.Span.From), epochAt(b.Span.To))
+}
+
+// hasRecorded reports whether sums that cover only recorded epochs cover at least one.
+func hasRecorded(t stat.Totals) bool { return t.N > 0 || t.REJ > 0 }
+
+// counts reports whether the answer would lack something without a beat.
+func (p *plan) counts(b ecg.Beat) bool {
+	if p.spec.Statistic == stat.Patients {
+		return b.Flags&(ecg.First|ecg.Quality) == 0
+	}
+	return b.Flags.Accepted()
+}
+
+// splitForfeited divides a segment's uncommitted time into that which a later answer may have, and that to
+// which the gateway can never commit. The statistic patients would wait for the latter for ever, so it is
+// stated as lost. Nothing is forfeited for another statistic, during an import, or without proofs, where a
+// failed source can still resume in its open epochs.
+func (g *Gateway) splitForfeited(p *plan, x segment, uncommitted []record.Span) (awaited, forfeited []record.Span, err error) {
+	if p.spec.Statistic != stat.Patients || !p.query.Proven() || g.collector.Importing(x.id) {
+		return uncommitted, nil, nil
+	}
+	// This is read before the store, so that an epoch that is accepted in between is not taken for lost.
+	from, to := x.epochs()
+	to = max(from, min(to, g.firstCommittable()))
+	closed, err := g.closedThrough(x.id)
+	if err != nil {
+		return nil, nil, err
+	}
+	runs, err := g.Store.Uncommitted(x.id, from, to, endless)
+	if err != nil {
+		return nil, nil, err
+	}
+	if closed < to {
+		runs = append(runs, store.Run{From: max(from, closed), To: to})
+	}
+	never := record.Join(project(runs, spanOf))
+	for _, span := range record.Join(uncommitted) {
+		rest := record.Subtract(span, never...)
+		awaited, forfeited = append(awaited, rest...), append(forfeited, record.Subtract(span, rest...)...)
+	}
+	return awaited, forfeited, nil
+}
+
+// firstCommittable returns the epoch before which no further SAMPLE can be accepted. Expiry follows ledger
+// time, so that a clock which is ahead forfeits nothing.
+func (g *Gateway) firstCommittable() int64 {
+	var now uint64
+	g.Ledger.View(func(s *fsm.State) { now = uint64(s.LedgerTime() / 1000) })
+	expired := epochAt(now) - int64(fsm.MaxSampleAge.Seconds())/record.WindowGrain - 1
+	return max(expired, g.committer.since.Load(), g.committer.decided.Load())
 }

@@ -88,3 +88,97 @@ func firstOf(ctx context.Context, n int, ask func(ctx context.Context, i int) ([
 	}
 	return nil, 0, errs
 }
+
+// ErrAbsent means that every verifier has answered, and that none has a good copy of the data.
+var ErrAbsent = errors.New("every verifier lacks it")
+
+const (
+	findTimeout = 3 * time.Second // for one verifier's answer, without the time for its bytes
+	findRate    = 512 << 10       // bytes a second, at which they must arrive
+	restFactor  = 10              // a silent verifier is left out for this multiple of the time that it cost
+)
+
+// GetNamed returns data of at most limit bytes whose name is not its digest, from any verifier
+// whose copy passes check. Calls of check may be concurrent. See [Finder.Find] for the errors.
+func (v *Verifiers) GetNamed(ctx context.Context, name []byte, limit int64, check func([]byte) error) ([]byte, error) {
+	var paths []string
+	clients := map[string]*wire.VerifierClient{}
+	for _, c := range v.ordered() {
+		paths = append(paths, c.Path())
+		clients[c.Path()] = c
+	}
+	return v.named.Find(ctx, paths, limit, func(ctx context.Context, path string) ([]byte, error) {
+		return clients[path].GetNamed(ctx, name, limit, check)
+	})
+}
+
+// Finder asks verifiers for data that all of them may lack, such as the epoch proofs of an old
+// BATCH. Each such search would wait for a silent verifier, so the Finder leaves that one out for a
+// while. Its zero value is ready, and it is safe for concurrent use.
+type Finder struct {
+	mu          sync.Mutex
+	lastSuccess string               // guarded by mu
+	restsUntil  map[string]time.Time // by verifier; guarded by mu
+}
+
+// Find returns the result of the first call of ask that succeeds, which has at most limit bytes.
+// Its error is [ErrAbsent], or else wraps [ErrNoBlob], in which case a retry may succeed.
+func (f *Finder) Find(ctx context.Context, verifiers []string, limit int64, ask func(ctx context.Context, verifier string) ([]byte, error)) ([]byte, error) {
+	if len(verifiers) == 0 {
+		return nil, ErrAbsent
+	}
+	order := f.chooseOrder(verifiers)
+	timeout := findTimeout + time.Duration(limit/findRate)*time.Second
+	data, _, errs := firstOf(ctx, len(order), func(ctx context.Context, i int) ([]byte, error) {
+		wait, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		asked := time.Now()
+		data, err := ask(wait, order[i])
+		if ctx.Err() == nil { // a cancelled call says nothing about its verifier
+			f.noteResult(order[i], time.Since(asked), err)
+		}
+		return data, err
+	})
+	if errs == nil {
+		return data, nil
+	}
+	if len(order) < len(verifiers) || slices.ContainsFunc(errs, isUnanswered) {
+		return nil, fmt.Errorf("%w: %w", ErrNoBlob, oneLine(errs))
+	}
+	return nil, ErrAbsent
+}
+
+// isUnanswered reports whether err leaves open that the verifier has a good copy.
+func isUnanswered(err error) bool {
+	code := wire.Code(err)
+	return code != wire.CodeNotFound && code != wire.CodeBadAnswer
+}
+
+// chooseOrder returns the verifiers to ask, starting with the one that succeeded last. If all have
+// been silent it leaves none out, because this node's own network is then the likely cause.
+func (f *Finder) chooseOrder(verifiers []string) []string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	order := slices.DeleteFunc(slices.Clone(verifiers), func(v string) bool { return time.Now().Before(f.restsUntil[v]) })
+	if len(order) == 0 {
+		order = verifiers
+		clear(f.restsUntil)
+	}
+	first := max(slices.Index(order, f.lastSuccess), 0)
+	return slices.Concat(order[first:], order[:first])
+}
+
+func (f *Finder) noteResult(verifier string, took time.Duration, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.restsUntil == nil {
+		f.restsUntil = map[string]time.Time{}
+	}
+	switch {
+	case err == nil:
+		f.lastSuccess = verifier
+		delete(f.restsUntil, verifier)
+	case took >= tryNext:
+		f.restsUntil[verifier] = time.Now().Add(restFactor * took)
+	}
+}

@@ -13,6 +13,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/note"
 	"statnet/internal/cli"
+	"statnet/roles/node/clock"
 )
 
 // Limits of reading a ledger for a command.
@@ -180,4 +181,18 @@ func (n *Node) fetchHonestSize(ctx context.Context) (uint64, error) {
 func HonestSize(sizes []uint64, faulty int) uint64 {
 	slices.Sort(sizes)
 	return sizes[max(len(sizes)-1-faulty, 0)]
+}
+
+// ReadWithin is [Node.Read] for a command that can do without the ledger. It gives up once it has waited for limit, either for
+// another command or for the verifiers. Opening the copy and reading records do not count.
+func (n *Node) ReadWithin(ctx context.Context, limit time.Duration, use func(*chain.Follower) error) error {
+	waiting, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	f, err := n.openCopyForCommand(waiting)
+	if err != nil {
+		return n.Explain(err)
+	}
+	ctx, stop := clock.WithStopwatch(ctx, limit, f.Stopwatch())
+	defer stop()
+	return n.readToEnd(ctx, f, use)
 }

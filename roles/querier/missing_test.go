@@ -288,3 +288,77 @@ func TestACohortsResultCountsItsMembersAndNamesNone(t *testing.T) {
 		must.Equal(t, strings.Contains(got, "p-000"), false)
 	}
 }
+
+// TestImportingGatewaysAreNamed checks the warning in the query that a gateway declined, and in a
+// retry that no longer asks that gateway.
+func TestImportingGatewaysAreNamed(t *testing.T) {
+	w, q := newFakeCluster(t)
+	earlier := w.Complete()
+	id := w.L.Ask(w.L.QueryRecord())
+	answers := queriertest.HonestAnswers(w.L, id, "gateway/gw-1", "gateway/gw-3")
+	answers["gateway/gw-2"] = &record.Answer{QueryID: id, HomeServer: "server/s2", Outcome: record.DeclinedImporting}
+	list := w.L.RepliesOf(id, answers)
+	want := []string{"gw-2 is still importing its history, proving it or waiting for the trusted setup, so its patients are missing from this result"}
+	if got := importWarnings(w.L.Taken(id, list), nil); !slices.Equal(got, want) {
+		t.Errorf("warnings of the first attempt = %q, want %q", got, want)
+	}
+
+	w.ends(id, record.OutcomeTooClose, earlier, list)
+	rec := w.L.QueryRecord()
+	rec.After = id
+	for _, p := range w.L.Own("gateway/gw-2") {
+		rec.Without = append(rec.Without, record.Gap{Patient: p, From: rec.From, To: rec.To})
+	}
+	retry := w.L.Query(w.L.Ask(rec))
+	w.CatchUp(t, q.Ledger)
+	notAsked := suppressedGateways(retry, q.firstAttempt(t.Context(), retry))
+	if want := []report.Excluded{{ID: "gw-2", Reason: "declined_importing"}}; !slices.Equal(notAsked, want) {
+		t.Errorf("not asked in the retry = %v, want %v", notAsked, want)
+	}
+	if got := importWarnings(retry, notAsked); !slices.Equal(got, want) {
+		t.Errorf("warnings of the retry = %q, want %q", got, want)
+	}
+}
+
+func TestOnlyPresentMembersWhoJoinedAfterTheWindowAreCounted(t *testing.T) {
+	ward := queriertest.TreatAll(fsmtest.Keyed(t, fsmtest.Options{}))
+	ward.Place("p-0010", "gw-1") // within the window
+	ward.Cut(10 * 60_000)
+	end := ward.NowMS / 1000 / record.WindowGrain * record.WindowGrain
+	ward.Cut(10 * 60_000)
+	ward.Place("p-0011", "gw-1")
+	ward.Place("p-0012", "gw-1")
+	ward.Cut(10 * 60_000)
+	ward.Discharge("p-0012") // before the query
+	window := record.Span{From: end - 3600, To: end}
+	cohort, named := ward.Ask(ward.Want("querier/dr-a", window)), ward.Ask(ward.Want("querier/dr-a", window, "p-0001"))
+	ward.Cut(0)
+	ward.Cut(60_000)
+	ward.Place("p-0013", "gw-1") // after the query
+	later := func(query *fsm.Query) []record.Pseudonym { return laterMembers(ward.State, query) }
+	must.Equal(t, later(ward.Query(cohort)), []record.Pseudonym{ward.Pseudonym("p-0011")})
+	must.Equal(t, later(ward.Query(named)), nil)
+
+	series := Result{laterMembers: later(ward.Query(cohort))}
+	must.Equal(t, series.countLaterMembers(), 1)
+	series.coverage = coverage{ward.Pseudonym("p-0011"): {}} // she is in another hour
+	must.Equal(t, series.countLaterMembers(), 0)
+}
+
+func TestAResultNotesTheMembersWhoJoinedLater(t *testing.T) {
+	level.SkipIfQuick(t)
+	l := fsmtest.New(t, fsmtest.Options{})
+	world, ward := fsmtest.NewReal(l), queriertest.TreatAll(l)
+	from, to := WindowEndingNow(time.Hour, time.UnixMilli(int64(ward.NowMS)))
+	ward.Cut(10 * 60_000)
+	ward.Place("p-0007", "gw-1")
+	w, q := fakeClusterOf(t, l)
+	w.Blobs = world.Blobs
+	w.OnQuery = func(id record.Hash) { w.Change(func(*fsmtest.Ledger) { w.playSegments(world, id) }) }
+	ask := lastHour(q)
+	ask.From, ask.To = from, to
+	a, err := q.Run(t.Context(), ask)
+	must.OK(t, err)
+	must.Contains(t, fmt.Sprint(q.output(a).Notes), "1 present member of the cohort joined it after this window, and is not in the result")
+	must.Equal(t, a.Incomplete, false)
+}

@@ -9,15 +9,20 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
+	"statnet/chain/fsm"
+	"statnet/chain/record"
 	"statnet/commands/dashboard/web"
 	"statnet/commands/roster"
 	"statnet/config"
+	"statnet/internal/cli"
 	"statnet/roles/node/health"
 	"statnet/roles/node/numbered"
 	"statnet/roles/querier/report"
+	"statnet/roles/querier/report/names"
 )
 
 // maxRoom bounds a room's name, in characters.
@@ -201,4 +206,118 @@ func checkDoctors(q roster.Request, available []string) *mistake {
 		}
 	}
 	return nil
+}
+
+// freePseudonym returns the pseudonym for an admission. A name, a patch or an open change that already has one
+// may be meant for another person.
+func (s *Pages) freePseudonym(census health.Census) string {
+	open, known := s.openChanges(), s.residentNames()
+	return nextPseudonym(s.roster().Admitted(), func(id string) bool {
+		return s.hadStay(id) || known.Of(id) != names.Person{} ||
+			slices.ContainsFunc(census.Spare, func(x health.Patch) bool { return x.Patient == id }) ||
+			slices.ContainsFunc(open, func(x *roster.Change) bool { return x.Patient == id })
+	})
+}
+
+// settlePseudonym gives the form of an admission another pseudonym if its own has gone to another form since it was
+// opened. A request without the field room is a program's, which has chosen its pseudonym.
+func (s *Pages) settlePseudonym(ctx context.Context, typed url.Values) *mistake {
+	id, room := typed.Get("patient"), web.CleanLine(typed.Get("room"))
+	if id != "" && !typed.Has("room") {
+		return nil
+	}
+	_, isPresent := s.roster().GatewayOf(id)
+	if isPresent && s.residentNames().Of(id).Place == room {
+		return &mistake{need: need{"This form has already admitted " + nameResident(id, names.Person{Place: room}) + ".", "For another resident, start again on Ward."}}
+	}
+	isAnothers := func(c *roster.Change) bool { return c.Patient == id && c.Form.Get(formID) != typed.Get(formID) }
+	if id == "" || s.hadStay(id) || slices.ContainsFunc(s.openChanges(), isAnothers) {
+		typed.Set("patient", s.freePseudonym(s.takeCensus(ctx)))
+	}
+	return nil
+}
+
+// hadStay reports whether the ledger has ever assigned a pseudonym to a gateway.
+func (s *Pages) hadStay(patient string) (had bool) {
+	s.ledger.View(func(state *fsm.State) { had = len(state.Holdings(patient)) > 0 })
+	return had
+}
+
+// nextPseudonym returns the first pseudonym above those of the present residents that is not taken.
+func nextPseudonym(present []string, isTaken func(id string) bool) string {
+	var highest uint64
+	for _, id := range present {
+		if n, err := strconv.ParseUint(strings.TrimPrefix(id, "p-"), 10, 32); err == nil {
+			highest = max(highest, n)
+		}
+	}
+	for n := highest + 1; ; n++ {
+		if id := fmt.Sprintf("p-%04d", n); !isTaken(id) {
+			return id
+		}
+	}
+}
+
+// "Admit again" gives a former resident her pseudonym back. A wrong one would merge two people for
+// good, so staff type it, and no page proposes or lists the pseudonyms of former residents.
+
+// checkReturn checks the typed pseudonym, and normalises it.
+func checkReturn(typed url.Values) *mistake {
+	id := strings.ToLower(web.CleanLine(typed.Get("patient")))
+	switch {
+	case id == "":
+		return wrongAt("patient", "Her pseudonym is missing.", "")
+	case !config.ValidID(id):
+		return wrongAt("patient", "“"+typed.Get("patient")+"” is not a pseudonym.", "")
+	}
+	typed.Set("patient", id)
+	return nil
+}
+
+// explainReturn words the refusal of a pseudonym that is no former resident's, or returns nil.
+func explainReturn(err error, id string) *mistake {
+	switch {
+	case errors.Is(err, roster.ErrNeverAdmitted):
+		return wrongAt("patient", "No resident has had the pseudonym "+id+".", "Check each character, and do not guess.")
+	case errors.Is(err, roster.ErrStillAdmitted):
+		return wrongAt("patient", "A present resident has the pseudonym "+id+".", "Check each character. A resident who was never discharged needs no admission.")
+	}
+	return nil
+}
+
+// hasReturned reports whether a resident was admitted more than once.
+func (s *Pages) hasReturned(id string) (has bool) {
+	s.ledger.View(func(state *fsm.State) {
+		stays := state.StaysOf(record.PseudonymOf(state.Cluster().Name, id))
+		has = len(stays) > 0 && stays[len(stays)-1].Admission > 1
+	})
+	return has
+}
+
+// addReturn turns the summary of an admission into that of a return.
+func (out *summary) addReturn(c *roster.Change, room string) {
+	past := c.Return.Admissions
+	out.Heading, out.Verb = "Admit "+c.Patient+" again?", "admit again"
+	if room != "" {
+		out.Heading = "Admit " + c.Patient + " again, to " + nameRoom(room) + "?"
+	}
+	last := past[len(past)-1]
+	out.Grave = "Her last stay was " + describeDates(last) + ". She was discharged at " + cli.FormatClock(last.To.Local(), "15:04") + ", from gateway " + last.Gateway +
+		". Compare that with the home’s records: a wrong pseudonym merges two people for good."
+	for _, r := range c.Readers {
+		out.Earlier = append(out.Earlier, nameReader(r)+" may query all her earlier recordings ("+cli.Count(len(past), "stay")+"), "+describeECG(r)+".")
+	}
+	for _, a := range past {
+		for _, r := range a.Kept {
+			out.Earlier = append(out.Earlier, nameReader(r)+" may still query her stay "+describeDates(a)+", "+describeECG(r)+". That right ends on "+lastDayOf(r)+".")
+		}
+	}
+}
+
+func describeDates(a roster.EarlierAdmission) string {
+	from := "the ward’s first day"
+	if !a.From.IsZero() {
+		from = a.From.Local().Format(dateLayout)
+	}
+	return "from " + from + " to " + a.To.Local().Format(dateLayout)
 }

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"archive/tar"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -13,6 +14,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/fxamacker/cbor/v2"
 
 	"statnet/chain"
 	"statnet/chain/blob"
@@ -201,4 +204,109 @@ func (r *Rebuild) AddTails() (refused map[string]error) {
 		}
 	}
 	return refused
+}
+
+// LedgerSize returns the number of leaves at which the folder's newest file ends. Only a holder of the backup key can
+// make it grow.
+func (f Folder) LedgerSize() (uint64, error) {
+	files, err := f.ledgerFiles()
+	if err != nil || len(files) == 0 {
+		return 0, err
+	}
+	var newest Records
+	err = f.Key.openFile(f.ledgerFile(slices.Max(files)), func(plain io.Reader) error {
+		return cbor.NewDecoder(io.LimitReader(plain, maxFile)).Decode(&newest)
+	})
+	if err != nil {
+		return 0, err
+	}
+	return newest.end(), nil
+}
+
+// newestNote returns the checkpoint of the last file that has one, unverified. A file that was filled by one update
+// has none. It passes over unreadable files, which [Folder.ReadLedger] reports in their order.
+func (f Folder) newestNote() []byte {
+	files, _ := f.ledgerFiles()
+	for _, from := range slices.Backward(files) {
+		if r, err := f.readRecords(from); err == nil && len(r.Note) > 0 {
+			return r.Note
+		}
+	}
+	return nil
+}
+
+// rebuiltGrowth bounds the bytes of a rebuilt ledger, with its index, for each byte in the folder ledger.
+const rebuiltGrowth = 4
+
+// RebuiltBytes estimates the disk space that one verifier takes for the folder's ledger and proof keys.
+func (f Folder) RebuiltBytes() (sum int64, err error) {
+	for dir, growth := range map[string]int64{ledgerDir: rebuiltGrowth, proofsDir: 1} {
+		entries, err := listDir(filepath.Join(f.Dir, dir))
+		if err != nil {
+			return 0, err
+		}
+		for _, e := range entries {
+			if info, err := e.Info(); err == nil { // or it was replaced meanwhile
+				sum += growth * info.Size()
+			}
+		}
+	}
+	return sum, nil
+}
+
+// LinkKeys is like [ReadKeys], but keeps each file in this process's memory, and puts only a link to it into the folder.
+// No key is left on a disk, however the process ends. The caller must call release, also after an error, which breaks the links.
+func LinkKeys(dir string, passphrase Secret, into string) (release func(), err error) {
+	var l linker
+	if l.root, err = os.OpenRoot(into); err != nil {
+		return l.release, err
+	}
+	defer l.root.Close()
+	err = passphrase.openFile(filepath.Join(dir, keysFile), l.linkAll)
+	return l.release, err
+}
+
+// linker unpacks an archive into files in memory.
+type linker struct {
+	root  *os.Root // gets the links
+	files []*os.File
+}
+
+func (l *linker) linkAll(r io.Reader) error {
+	for archive := tar.NewReader(io.LimitReader(r, maxArchive)); ; {
+		header, err := archive.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return errors.Join(ErrDamaged, err)
+		}
+		if err := l.link(filepath.FromSlash(header.Name), fs.FileMode(header.Mode).Perm(), archive); err != nil {
+			return err
+		}
+	}
+}
+
+func (l *linker) link(name string, mode fs.FileMode, content io.Reader) error {
+	f, path, err := createInMemory()
+	if err != nil {
+		return err
+	}
+	l.files = append(l.files, f)
+	if _, err := io.Copy(f, content); err != nil {
+		return err
+	}
+	if err := errors.Join(f.Chmod(mode), l.root.MkdirAll(filepath.Dir(name), 0o700)); err != nil {
+		return err
+	}
+	if _, err := l.root.Lstat(name); err == nil { // nodes may share a file, which the archive then has twice
+		return nil
+	}
+	return l.root.Symlink(path, name)
+}
+
+func (l *linker) release() {
+	for _, f := range l.files {
+		_ = f.Close()
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"statnet/chain"
 	"statnet/chain/record"
@@ -300,4 +301,27 @@ func FuzzReadCopy(f *testing.F) {
 			t.Errorf("%d bytes give %d leaves and %d records", len(sent), len(c.Leaves), len(c.Signed))
 		}
 	})
+}
+
+func TestARebuildKnowsEachGatewaysLastCommitment(t *testing.T) {
+	w := newWard(t)
+	w.runEpoch()
+	w.runEpoch()
+	w.save()
+	r, err := w.startRebuild()
+	must.OK(t, err)
+	must.Equal(t, r.Committed(w.Gateways[0]), time.Unix(int64(w.LastEpoch()+1)*record.WindowGrain, 0))
+	must.Equal(t, r.Committed("gateway/gw-9").IsZero(), true)
+	size, err := w.folder.LedgerSize()
+	must.OK(t, err)
+	must.Equal(t, size, w.size())
+}
+
+func TestARebuildCanBeInterrupted(t *testing.T) {
+	w := newWard(t)
+	w.save()
+	ctx, interrupt := context.WithCancel(t.Context())
+	interrupt()
+	_, err := StartRebuild(ctx, t.TempDir(), w.folder, w.Leaves[0], w.Cluster)
+	must.Is(t, err, context.Canceled)
 }

@@ -113,3 +113,9 @@ func TestTheRemedyOfABackupStartsOnlyStoppedNodes(t *testing.T) {
 		must.HasPrefix(t, b.Remedy, want)
 	}
 }
+
+func TestTheRemedyOfADeniedBackupNamesTheMountOptions(t *testing.T) {
+	issuer := nodeconfig.Service{Command: "issuer", ID: "op-1", Dir: t.TempDir()}
+	must.Contains(t, accessRemedy("/mnt/smb", issuer), "uid=statnet-op-1,gid=statnet-op-1")
+	must.Equal(t, isDenied(backup.Report{Fault: "mkdir /mnt/smb/statnet-backup/ledger: permission denied"}.Cause(), issuer), false) // it runs as the operator
+}

@@ -14,8 +14,10 @@ import (
 	"statnet/roles/node/clock"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/node/nodestate"
+	"statnet/roles/operator/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/wardtest"
 	"statnet/wire"
 )
 
@@ -156,6 +158,18 @@ func TestALostMachineOfAFoundedClusterIsRestoredFromItsFile(t *testing.T) {
 		}
 		if !slices.Equal(got, tt.want) {
 			t.Errorf("%s: the restore is named for %v, want %v", tt.name, got, tt.want)
+		}
+	}
+}
+
+// TestStatusShowsAFailedLookup uses a name that is refused without a name server.
+func TestStatusShowsAFailedLookup(t *testing.T) {
+	addresses := wardtest.Addresses(t, 1, 1)
+	addresses.Servers[0] = "b..example:7000"
+	w := wardtest.Write(t, provision.Spec{Servers: 1, Verifiers: 1, Gateways: 1, Patients: 1, Addresses: addresses})
+	for _, n := range Of(t.Context(), wardtest.Open(t, w, "dr-a")).Nodes {
+		for _, text := range []string{n.Remedy, n.cell(otherKey)} {
+			must.ContainsIf(t, text, "this machine cannot resolve b..example (no such host)", n.Path == "server/s1")
 		}
 	}
 }

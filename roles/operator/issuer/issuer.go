@@ -2,10 +2,12 @@ package issuer
 
 import (
 	"context"
+	"crypto"
 	"errors"
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -175,4 +177,22 @@ func (i *Issuer) Metrics() []metrics.Sample {
 			Value: float64(i.issuers[role].Expires().Unix())})
 	}
 	return append(out, i.keeper.metrics()...)
+}
+
+// newRegistrar returns the handler for the machines of a founding that fetch their certificates only
+// after the coordinator has started. It knows no token in any other cluster.
+func (i *Issuer) newRegistrar() *founding.Registrar {
+	n := i.node
+	renew, _ := n.Config.Issuer.Reachable()
+	return &founding.Registrar{
+		Dir: filepath.Join(n.Config.DataDir, founding.InvitationsDir), RenewAddress: renew, Now: i.now, HasStarted: true,
+		Founded: func() (cluster, genesis []byte, err error) { return n.Cluster.Raw, n.Genesis, nil },
+		Issue: func(id pki.Identity, key crypto.PublicKey) ([]byte, error) {
+			iss, err := i.issuerFor(id.Role)
+			if err != nil {
+				return nil, err
+			}
+			return iss.IssueSince(id, key, n.Clock.Ledger(), i.now())
+		},
+	}
 }

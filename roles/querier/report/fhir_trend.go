@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"encoding/json"
 	"io"
 	"slices"
 	"strconv"
@@ -130,4 +131,119 @@ func sampleEpochs(c stat.PatientTrend, window period, unit string, value func(st
 		data = append(data, cmp.Or(values[at], "E"))
 	}
 	return &sampledData{Origin: *ucumQuantity("0", unit), Period: 1000 * stat.EpochSeconds, Dimensions: 1, Data: strings.Join(data, " ")}
+}
+
+// afObservations returns the AF burden with its figures, and the timeline, of a trend that was searched for AF.
+func afObservations(c stat.PatientTrend, window period) []resource {
+	burden := resource{Code: measure("af_burden", "Suspected AF burden"), Note: []annotation{{Capitalise(describeBurden(c)) + "."}}}
+	share, ok := c.AFBurden().Float()
+	if !ok {
+		burden.Absent = unknownBecause(describeBurden(c))
+		return []resource{burden}
+	}
+	burden.Value, burden.Component = ucumQuantity(strconv.FormatFloat(100*share, 'f', 3, 64), "%"), afComponents(c.AF, c.LongestAF())
+	timeline := resource{Code: measure("af_timeline", "Suspected AF burden of each five minutes"),
+		Sampled: sampleEpochs(c, window, "%", func(f stat.FiveMinutes) string {
+			if !f.HasAFBurden() {
+				return ""
+			}
+			return strconv.FormatFloat(100*float64(f.AFSeconds)/float64(f.AFReadableSeconds), 'g', 3, 64)
+		})}
+	return []resource{burden, timeline}
+}
+
+func afComponents(af *stat.AFSummary, longest *stat.Event) []component {
+	whole := func(n uint64, unit string) *fhirQuantity { return ucumQuantity(strconv.FormatUint(n, 10), unit) }
+	out := []component{
+		{measure("af_time", "Time in AF"), whole(af.Seconds, "s")},
+		{measure("af_readable_time", "Readable time"), whole(af.ReadableSeconds, "s")},
+		{measure("af_unsearched_time", "Time not searched for AF"), whole(af.UnsearchedSeconds, "s")},
+		{measure("af_episodes", "Episodes"), whole(af.Episodes, "{episodes}")},
+	}
+	if longest != nil {
+		out = append(out, component{measure("af_longest_episode", "Longest episode"), durationOf(*longest)})
+	}
+	if af.HeartRate > 0 {
+		out = append(out, component{concept{Coding: []coding{meanHeartRate}, Text: "Mean heart rate in AF"}, whole(uint64(af.HeartRate), ucum["1/min"])})
+	}
+	return out
+}
+
+// measure returns a code of statnet's own system of measures.
+func measure(code, text string) concept {
+	return concept{Coding: []coding{{System: meanHeartRate.System, Code: code}}, Text: text}
+}
+
+// eventSystem is the code system of the kinds of events, whose codes are those of the JSON.
+const eventSystem = "urn:statnet:event"
+
+// addFinding puts a patient's finding into the conclusion of a report, and adds an Observation for
+// each reported event and those for ectopic beats and AF.
+func (b *bundler) addFinding(c stat.PatientTrend, report *resource) {
+	window := report.Effective.End.Sub(report.Effective.Start)
+	c = c.UntilFileEnd()
+	f := FindingOf(c, window)
+	report.Conclusion = f.Title + " " + f.Text + " " + automatic
+	if b.meta.Security != nil {
+		report.Conclusion = "This result includes synthetic patients. " + report.Conclusion
+	}
+	var all []resource
+	if c.AnalysedSeconds > 0 {
+		all = append(all, ectopyObservation("Ventricular beats", c.VentricularBeats, c.VentricularShare, describeVentricular(c)))
+	}
+	clock := ClockUntil(report.Effective.End, window)
+	for _, e := range reportedEvents(patientFinding{c, f}) {
+		words := describeWithLoss(c, e, clock)
+		e.EndsSignal = AsWorded(c, e).EndsSignal
+		all = append(all, eventObservation(e, words))
+	}
+	if atrialSeconds(c) > 0 {
+		all = append(all, ectopyObservation("Supraventricular beats", c.SupraventricularBeats, c.SupraventricularShare, describeSupraventricular(c)))
+	}
+	if c.AF != nil {
+		all = append(all, afObservations(c, report.Effective)...)
+	}
+	for _, made := range all {
+		b.completeObservation(&made, *report)
+		report.Result = append(report.Result, reference{Reference: b.add(made), Display: made.Code.Text})
+	}
+}
+
+func ucumQuantity(value, unit string) *fhirQuantity {
+	return &fhirQuantity{Value: json.Number(value), Unit: unit, System: "http://unitsofmeasure.org", Code: unit}
+}
+
+func eventObservation(e stat.Event, words string) resource {
+	made := resource{Code: concept{Coding: []coding{{System: eventSystem, Code: e.Kind.String()}}, Text: e.Name()},
+		Effective: period{e.From, e.To}, Text: words}
+	switch e.Source {
+	case stat.FromIntervals:
+		made.Note = []annotation{{"From RR intervals, without ECG."}}
+	case stat.FromSums:
+		made.Note = []annotation{{"From five-minute sums."}}
+	}
+	if e.Untimed == 0 {
+		made.Component = append(made.Component, component{concept{Text: "Duration"}, durationOf(e)})
+	}
+	if e.HeartRate > 0 {
+		made.Component = append(made.Component, component{concept{Coding: []coding{meanHeartRate}, Text: "Mean heart rate"},
+			ucumQuantity(strconv.Itoa(e.HeartRate), ucum["1/min"])})
+	}
+	return made
+}
+
+func durationOf(e stat.Event) *fhirQuantity {
+	length := ucumQuantity(strconv.FormatFloat(e.Duration().Round(time.Millisecond).Seconds(), 'f', -1, 64), ucum["s"])
+	if e.Ongoing || e.BeganEarlier {
+		length.Comparator = comparators["at least"]
+	}
+	return length
+}
+
+func ectopyObservation(name string, beats uint64, shareOfAll func() (float64, bool), note string) resource {
+	made := resource{Code: concept{Text: name}, Value: ucumQuantity(strconv.FormatUint(beats, 10), ucum["beats"]), Note: []annotation{{note}}}
+	if share, ok := shareOfAll(); ok {
+		made.Component = []component{{concept{Text: "Share of all beats"}, ucumQuantity(strconv.FormatFloat(100*share, 'f', 3, 64), "%")}}
+	}
+	return made
 }

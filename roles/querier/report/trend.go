@@ -1,11 +1,17 @@
 package report
 
 import (
+	"bytes"
+	"compress/gzip"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"iter"
 	"slices"
 	"time"
+
+	"github.com/fxamacker/cbor/v2"
 
 	"statnet/stat"
 )
@@ -129,4 +135,61 @@ func TrendResult(all Trends) stat.Result {
 		r.RejectedBeats.Count += c.RejectedBeats
 	}
 	return r
+}
+
+// A packed trend is the CBOR of a [stat.PatientTrend], with the keys of its JSON, compressed with gzip.
+// Queriers store it, so the encoding must not change. The checksum of gzip detects damage.
+
+// maxUnpacked bounds the CBOR of a trend, in bytes. A week usually has under 1 MB, but each epoch may list 127 pauses.
+const maxUnpacked = 128 << 20
+
+// The options are constant and valid, so there is no error.
+var (
+	trendEncoding, _ = cbor.EncOptions{Time: cbor.TimeRFC3339Nano, TextMarshaler: cbor.TextMarshalerTextString}.EncMode()
+	trendDecoding, _ = cbor.DecOptions{MaxArrayElements: 1 << 20, UTF8: cbor.UTF8DecodeInvalid, TextUnmarshaler: cbor.TextUnmarshalerTextString}.DecMode()
+)
+
+func packTrend(c stat.PatientTrend) ([]byte, error) {
+	var b bytes.Buffer
+	w, err := gzip.NewWriterLevel(&b, 2) // fast, and the receipt is far larger anyway
+	if err == nil {
+		err = errors.Join(trendEncoding.NewEncoder(w).Encode(c), w.Close())
+	}
+	return bytes.Clone(b.Bytes()), err // without the buffer's spare capacity
+}
+
+func unpackTrend(packed []byte) (c stat.PatientTrend, err error) {
+	r, err := gzip.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		return c, err
+	}
+	data, err := io.ReadAll(io.LimitReader(r, maxUnpacked+1))
+	if err != nil {
+		return c, err
+	}
+	if len(data) > maxUnpacked {
+		return c, fmt.Errorf("more than %d bytes", maxUnpacked)
+	}
+	err = trendDecoding.Unmarshal(data, &c)
+	return c, err
+}
+
+// redated is the caveat of a trend with [stat.PatientTrend.Redated].
+const redated = "the dates and times may not be the true ones, because a study moves a file that is old or has no date"
+
+// ErrRedated refuses the FHIR bundle of such a trend.
+var ErrRedated = errors.New("a study may have moved the recording, so a FHIR bundle would put false dates into a health record")
+
+// RedatedWarnings names the patients whose trends may not have their true dates.
+func (all Trends) RedatedWarnings() []string {
+	var patients []string
+	for _, c := range all {
+		if c.Summary.Redated {
+			patients = append(patients, c.Summary.Patient)
+		}
+	}
+	if patients == nil {
+		return nil
+	}
+	return []string{"for " + ListNames(patients) + " " + redated}
 }
