@@ -22,7 +22,7 @@ import (
 //	node.yaml ──┬─ own entries ──────────────────────┬─▶ collector
 //	            └─ numbered patches ─▶ loans of a policy ┘
 //
-// Any policy ends a loan at once. Only a policy that is known to be current begins one; see numbered.go.
+// Any policy ends a loan at once. Only a policy that is known to be current begins one; see [currency].
 
 // The causes for which a gateway does not follow a loan, besides [numbered.Doubt] and [health.WithheldAsMissing].
 const (
