@@ -96,7 +96,7 @@ func (a *assignment) checkNewNumber() error {
 	if n == numbered.None || a.reassign {
 		return nil
 	}
-	borrower := a.states.find(func(s health.PatchState) bool { return s.Withheld == health.WithheldAsMissing(n) }).Patient
+	borrower := a.states.find(func(s health.PatchState) bool { return s.Lacks(n) }).Patient
 	if borrower == "" {
 		return nil
 	}

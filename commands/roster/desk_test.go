@@ -104,7 +104,7 @@ func TestTheDeskChecksAgainWhenItSigns(t *testing.T) {
 	seq, shown := h.State.Policy().Seq, h.preview(admissionOf("p-0010", 1))
 	h.alter = func([]health.Patch) []health.Patch { return nil }
 	_, err := h.sign(shown, "dpo-1")
-	wantReport(t, err, cli.Unavailable, "gw-1 has reported no stock")
+	wantReport(t, err, cli.Unavailable, "gw-1 has reported no patch")
 
 	h.alter = nil
 	signedBy(t, h.Ledger, leaves("officer/dpo-1"), "officer/dpo-2", "operator/op-1")

@@ -177,7 +177,7 @@ var ErrNeedsOperator = errors.New("the operator must act")
 func (l loan) check(reports *health.Patches, now time.Time) error {
 	own := slices.DeleteFunc(slices.Clone(reports.Patches), func(x health.Patch) bool { return x.Gateway != l.gateway })
 	if len(own) == 0 {
-		return l.refuse(cli.Unavailable, l.gateway+" has reported no stock: it is off, has just started, or has none", "statnet status")
+		return l.refuse(cli.Unavailable, l.gateway+" has reported no patch: it is off, has just started, or has none", "statnet status")
 	}
 	if slices.ContainsFunc(own, func(x health.Patch) bool { return !x.IsLive(now) }) {
 		return l.refuse(cli.Unavailable, l.gateway+" is off or has sent no current report, so it may still record "+l.patch.Label()+" for another patient", "statnet status")
@@ -201,7 +201,7 @@ func (l loan) check(reports *health.Patches, now time.Time) error {
 		return l.refuse(cli.Unavailable, fmt.Sprintf("%s still records it for %s", l.gateway, holders[0].Patient), "try again in a minute",
 			&BusyPatchError{Number: l.patch, JustReturned: true})
 	case holders[0].MadeUp && wearsRealPatch(hers):
-		return l.refuse(cli.Usage, "it is synthetic, and "+l.patient+" wears a real one", chooseAnotherPatch)
+		return l.refuse(cli.Usage, "it is synthetic, and "+l.patient+" wears a real patch", chooseAnotherPatch)
 	}
 	return nil
 }

@@ -162,7 +162,7 @@ func TestALoanIsRefusedWithItsCause(t *testing.T) {
 		code  cli.Code
 		want  string
 	}{
-		"no report":       {func(r reports) reports { return r[3:] }, cli.Unavailable, "gw-1 has reported no stock"},
+		"no report":       {func(r reports) reports { return r[3:] }, cli.Unavailable, "gw-1 has reported no patch"},
 		"an old report":   {first(func(x *health.Patch) { x.At = x.At.Add(-6 * time.Minute) }), cli.Unavailable, "may still record strap-1"},
 		"offline":         {first(func(x *health.Patch) { x.State = "unknown: gw-1 does not run" }), cli.Unavailable, "may still record strap-1"},
 		"a former wearer": {first(func(x *health.Patch) { x.Patient = "p-0099" }), cli.Unavailable, "gw-1 still records it for p-0099"},
@@ -171,7 +171,7 @@ func TestALoanIsRefusedWithItsCause(t *testing.T) {
 		"numbered twice":  {func(r reports) reports { r[3].Number = 1; return r }, cli.Usage, "both gw-1 and gw-2 have"},
 		"her own entry":   {plus(health.PatchState{Patient: "p-0001", Patch: "patch-1", State: "connected"}), cli.Usage, "on gw-1: sudo statnet patch remove p-0001"},
 		"synthetic": {func(r reports) reports { r[0].MadeUp, r[1].Patient = true, "p-0001"; return r },
-			cli.Usage, "it is synthetic, and p-0001 wears a real one"},
+			cli.Usage, "it is synthetic, and p-0001 wears a real patch"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newPatchHome(t, oneOfficer, treating)
@@ -240,9 +240,9 @@ func TestAnEditedDocumentNamesEachPatchWhoseWearerChanges(t *testing.T) {
 	}{
 		"a handover": {lend("strap-1", "p-0002"), []string{"- p-0001 returns strap-1", "+ p-0002 wears strap-1", "! p-0001 is left without a patch",
 			"! strap-1 passes straight from p-0001 to p-0002: nobody may wear it from before the signature until gw-1 reports the change"}},
-		"two wearers": {lend("strap-1", "p-0001", "p-0002"), []string{"~ strap-1 is lent to p-0001 and p-0002, and records NOBODY: the policy lends strap-1 to more than one patient"}},
-		"two patches": {lend("strap-2", "p-0001"), []string{"~ strap-1 is lent to p-0001, and records NOBODY: the policy lends this patient strap-1 and strap-2",
-			"~ strap-2 is lent to p-0001, and records NOBODY: the policy lends this patient strap-1 and strap-2"}},
+		"two wearers": {lend("strap-1", "p-0001", "p-0002"), []string{"~ strap-1 is lent to p-0001 and p-0002, and records NOBODY: the policy lends strap 1 to more than one patient"}},
+		"two patches": {lend("strap-2", "p-0001"), []string{"~ strap-1 is lent to p-0001, and records NOBODY: the policy lends this patient strap 1 and strap 2",
+			"~ strap-2 is lent to p-0001, and records NOBODY: the policy lends this patient strap 1 and strap 2"}},
 		"a grant of the loan": {func(c *config.Cluster) { c.Policy[0].Cohorts = ids("ward-a strap-1") }, []string{"- p-0001 returns strap-1", "+ cohort strap-1: 1 patient: p-0001",
 			"~ dr-a, rule 1: cohorts gains strap-1", "! queries of dr-a about cohort strap-1 are refused: it has 1 patient, and min_cohort is 3", "! p-0001 is left without a patch"}},
 		"a move that keeps it": {func(c *config.Cluster) {

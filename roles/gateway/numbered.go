@@ -20,7 +20,7 @@ import (
 // The collector never sees a label. It gets the patients' own entries of node.yaml, and each lent patch as an entry of its wearer:
 //
 //	node.yaml ──┬─ own entries ──────────────────────┬─▶ collector
-//	            └─ numbered patches ─▶ loans of a policy ┘
+//	            └─ numbered ─▶ loans of a policy ────┘
 //
 // Any policy ends a loan at once. Only a policy that is known to be current begins one; see [currency].
 
@@ -104,7 +104,7 @@ func planLoans(c *config.Cluster, gateway string, own []config.Patch, stock map[
 		case !isInStock:
 			withheld[patient] = health.WithheldAsMissing(n)
 		case !isLendable(entry):
-			withheld[patient] = n.String() + withheldFile
+			withheld[patient] = n.ForStaff() + withheldFile
 		default:
 			loans[patient] = loan{patch: n, entry: entry}
 		}
@@ -199,16 +199,16 @@ func (g *Gateway) whyNotBegin(patient string, next loan) string {
 		return withheldBehind
 	}
 	if g.isReplacedInDeposits(next.entry) {
-		return next.patch.String() + withheldReplaced
+		return next.patch.ForStaff() + withheldReplaced
 	}
 	if !isSynthetic(next.entry) {
 		return ""
 	}
 	switch kind, err := recordingsIn(g.Store, patient); {
 	case err != nil:
-		return next.patch.String() + withheldUnknown
+		return next.patch.ForStaff() + withheldUnknown
 	case kind == RealRecordings:
-		return next.patch.String() + withheldSynthetic
+		return next.patch.ForStaff() + withheldSynthetic
 	}
 	return ""
 }

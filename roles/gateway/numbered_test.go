@@ -165,11 +165,11 @@ func TestADoubtfulLoanRecordsNobody(t *testing.T) {
 		loans map[numbered.Patch][]string
 		cause string
 	}{
-		"two wearers":              {map[numbered.Patch][]string{1: {anna, berta}}, "the policy lends strap-1 to more than one patient"},
-		"two patches":              {map[numbered.Patch][]string{1: {anna}, 2: {anna}}, "the policy lends this patient strap-1 and strap-2"},
-		"another gateway's patch":  {map[numbered.Patch][]string{5: {anna}}, "strap-5 is not in this gateway's stock"},
-		"a file":                   {map[numbered.Patch][]string{9: {anna}}, "strap-9 is a file, which is never lent"},
-		"a synthetic after a real": {map[numbered.Patch][]string{10: {anna}}, "strap-10 is synthetic, and would delete this patient's real recordings"},
+		"two wearers":              {map[numbered.Patch][]string{1: {anna, berta}}, "the policy lends strap 1 to more than one patient"},
+		"two patches":              {map[numbered.Patch][]string{1: {anna}, 2: {anna}}, "the policy lends this patient strap 1 and strap 2"},
+		"another gateway's patch":  {map[numbered.Patch][]string{5: {anna}}, "strap 5 is not in this gateway's stock"},
+		"a file":                   {map[numbered.Patch][]string{9: {anna}}, "strap 9 is a file, which is never lent"},
+		"a synthetic after a real": {map[numbered.Patch][]string{10: {anna}}, "strap 10 is synthetic, and would delete this patient's real recordings"},
 	}, "two wearers") {
 		t.Run(name, func(t *testing.T) {
 			onPatchWard(t, func(t *testing.T, w *patchWard, g *patchGateway) {
@@ -290,7 +290,7 @@ func TestAPatchOfAnOutdatedListIsNotLent(t *testing.T) {
 		g.assigned.mu.Unlock()
 		w.fit(anna, berta)
 		g.expectRecorded(berta)
-		g.expectWithheld(anna, "strap-1"+withheldReplaced)
+		g.expectWithheld(anna, "strap 1"+withheldReplaced)
 	})
 }
 

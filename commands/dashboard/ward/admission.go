@@ -153,7 +153,7 @@ func asSentence(clause string) string { return strings.TrimSuffix(asHeading(clau
 
 // asHeading is [asSentence] without the full stop.
 func asHeading(clause string) string {
-	clause = withStrapNames(clause)
+	clause = withStraps(clause)
 	if first, _, _ := strings.Cut(clause, " "); !strings.ContainsAny(first, "-/0123456789") && !config.IsWatch(first) {
 		clause = report.Capitalise(clause)
 	}

@@ -1,6 +1,7 @@
 package ward
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,10 +14,18 @@ import (
 
 var hasFlag = regexp.MustCompile(`(^|\s)--?[a-z]`).MatchString
 
-var label = regexp.MustCompile(`\bstrap-(\d+)\b`)
+var (
+	label     = regexp.MustCompile(`\bstrap-(\d+)\b`)
+	patchWord = regexp.MustCompile(`(statnet)? patch(es)?\b([-/]| of her own)?`)
+)
 
-// withStrapNames replaces the labels that commands print, such as strap-7, by the names that staff read: strap 7.
-func withStrapNames(clause string) string { return label.ReplaceAllString(clause, "strap $1") }
+// withStraps words a sentence of the terminal for staff, who read "strap 7" for strap-7, and "strap" for a
+// numbered patch. Commands and the ids of entries stay as they are.
+func withStraps(clause string) string {
+	return patchWord.ReplaceAllStringFunc(label.ReplaceAllString(clause, "strap $1"), func(found string) string {
+		return cmp.Or(map[string]string{" patch": " strap", " patches": " straps"}[found], found)
+	})
+}
 
 // withoutFlags returns a warning without its advice on flags. The first clause is the warning itself.
 func withoutFlags(warning string) string {
@@ -43,9 +52,9 @@ func exactLines(c *roster.Change) (lines []string) {
 		text, isWarning := strings.CutPrefix(line, "! ")
 		switch {
 		case !isWarning:
-			lines = append(lines, line)
+			lines = append(lines, withStraps(line))
 		case !slices.Contains(c.Warnings, text) && !slices.Contains(c.Notes, text):
-			lines = append(lines, withoutFlags(line))
+			lines = append(lines, withStraps(withoutFlags(line)))
 		}
 	}
 	return lines

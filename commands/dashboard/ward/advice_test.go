@@ -32,3 +32,15 @@ func TestAPreviewAdvisesNoFlagAndRepeatsNoWarning(t *testing.T) {
 	must.Lacks(t, page.String(), " --")
 	must.Equal(t, strings.Count(page.String(), "does not join"), 1)
 }
+
+func TestStaffReadStrapsInTheSentencesOfTheTerminal(t *testing.T) {
+	for terminal, desk := range map[string]string{
+		"+ p-1 wears strap-7":                      "+ p-1 wears strap 7",
+		"! p-1 is left without a patch":            "! p-1 is left without a strap",
+		"none of its patches":                      "none of its straps",
+		"p-1 has a patch of her own, with patch-1": "p-1 has a patch of her own, with patch-1",
+		"sudo statnet patch remove p-1":            "sudo statnet patch remove p-1",
+	} {
+		must.Equal(t, exactLines(&roster.Change{Lines: []string{terminal}}), []string{desk})
+	}
+}

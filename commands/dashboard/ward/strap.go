@@ -70,7 +70,7 @@ func (p *wardPage) addStock(census health.Census) {
 	}
 	for _, s := range census.Unavailable {
 		if g := p.card(s.Gateway); g != nil {
-			g.Unavailable = append(g.Unavailable, report.Capitalise(s.Number.ForStaff())+" is not free: "+withStrapNames(s.Cause)+".")
+			g.Unavailable = append(g.Unavailable, report.Capitalise(s.Number.ForStaff())+" is not free: "+withStraps(s.Cause)+".")
 		}
 	}
 }

@@ -78,7 +78,7 @@ func (r Roster) findObstacle(x Patient, p *Patches) (o Obstacle, cause string) {
 	isInStock := slices.ContainsFunc(p.Patches, func(e Patch) bool { return e.Gateway == x.Gateway && e.Number == x.Number })
 	switch {
 	case x.Number == numbered.None:
-		return Unconfirmed, "the return is not confirmed"
+		return Unconfirmed, "the return of the patch is not confirmed"
 	case r.seesStock() && !isInStock:
 		return NotInStock, x.Gateway + " has no " + x.Number.String()
 	case x.Obstacle == Withheld:

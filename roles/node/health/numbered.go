@@ -15,10 +15,14 @@ func (s PatchState) IsFreePatch() bool {
 // HasOwnEntry reports whether the patient is recorded by an entry of her own in node.yaml, which wins over a loan.
 func (s PatchState) HasOwnEntry() bool { return s.Number == numbered.None && s.Patch != "" }
 
-// WithheldAsMissing returns [PatchState.Withheld] for a lent patch that the gateway does not have. patch assign matches it.
+// WithheldAsMissing returns [PatchState.Withheld] for a lent patch that the gateway does not have. statnet 0.11
+// sends and matches the same text, so it must not change.
 func WithheldAsMissing(n numbered.Patch) string {
-	return n.String() + " is not in this gateway's stock"
+	return n.ForStaff() + " is not in this gateway's stock"
 }
+
+// Lacks reports whether the policy lends the patient a numbered patch that her gateway does not have.
+func (s PatchState) Lacks(n numbered.Patch) bool { return s.Withheld == WithheldAsMissing(n) }
 
 // Confirms reports whether a current report shows that a gateway records a patch for a patient.
 func (p *Patches) Confirms(gateway, patient string, n numbered.Patch, now time.Time) bool {

@@ -55,7 +55,7 @@ func (r Roster) whyNotFree(x Patch, p *Patches, now time.Time) string {
 	case !x.IsFreePatch():
 		return x.Gateway + " may still record it for " + x.Patient
 	case twin >= 0:
-		return p.Patches[twin].Gateway + " has the same number"
+		return p.Patches[twin].Gateway + " has a patch with the same number"
 	case len(borrowers) > 0:
 		return "the policy lends it to " + strings.Join(borrowers, " and ") + ", but it records nobody"
 	case !numbered.IsLoan(r.cluster, n.Label()):

@@ -72,12 +72,12 @@ func Doubt(c *config.Cluster, patient string) string {
 	if len(patches) > 1 {
 		var names []string
 		for _, n := range patches {
-			names = append(names, n.String())
+			names = append(names, n.ForStaff())
 		}
 		return "the policy lends this patient " + strings.Join(names, " and ")
 	}
 	if len(patches) == 1 && len(Borrowers(c, patches[0])) > 1 {
-		return fmt.Sprintf("the policy lends %s to more than one patient", patches[0])
+		return fmt.Sprintf("the policy lends %s to more than one patient", patches[0].ForStaff())
 	}
 	return ""
 }

@@ -47,7 +47,7 @@ func Parse(text string) (Patch, error) {
 // String returns the label, which commands both print and accept.
 func (n Patch) String() string { return n.Label() }
 
-// ForStaff names the patch as the desk and the notices do: "strap 7".
+// ForStaff names the patch as the desk, the notices and a gateway's reports do: "strap 7".
 func (n Patch) ForStaff() string { return "strap " + strconv.Itoa(int(n)) }
 
 // Label returns the id of the patch in node.yaml, in reports and in the policy: "strap-7".

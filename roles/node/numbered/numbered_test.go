@@ -51,8 +51,8 @@ func TestADoubtRecordsNobody(t *testing.T) {
 	}{
 		"a loan":            {map[string][]string{"strap-1": {"a"}, "strap-2": {"b"}, "all": {"a", "b"}}, 1, ""},
 		"no loan":           {map[string][]string{"all": {"a"}}, None, ""},
-		"two wearers":       {map[string][]string{"strap-1": {"a", "b"}}, None, "the policy lends strap-1 to more than one patient"},
-		"two straps":        {map[string][]string{"strap-10": {"a"}, "strap-1": {"a"}}, None, "the policy lends this patient strap-1 and strap-10"},
+		"two wearers":       {map[string][]string{"strap-1": {"a", "b"}}, None, "the policy lends strap 1 to more than one patient"},
+		"two straps":        {map[string][]string{"strap-10": {"a"}, "strap-1": {"a"}}, None, "the policy lends this patient strap 1 and strap 10"},
 		"a granted cohort":  {map[string][]string{"strap-8": {"a"}}, None, ""},
 		"a patient's id":    {map[string][]string{"strap-9": {"a"}}, None, ""},
 		"another spelling":  {map[string][]string{"strap-01": {"a"}}, None, ""},
