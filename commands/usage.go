@@ -130,10 +130,18 @@ func describeFlags(cmd *cobra.Command, flags *pflag.FlagSet) string {
 		if strings.Contains(f.Usage, "(default: ") && f.DefValue != "" {
 			clone.DefValue = "0"
 		}
+		if f.Value.Type() == "bool" {
+			clone.Value = plainSwitch{f.Value}
+		}
 		shown.AddFlag(&clone)
 	})
 	return shown.FlagUsagesWrapped(min(cmp.Or(cli.Width(cmd.OutOrStdout()), maxHelpWidth), maxHelpWidth))
 }
+
+// plainSwitch is a boolean flag that pflag lists without the suffix [=true|false].
+type plainSwitch struct{ pflag.Value }
+
+func (plainSwitch) Type() string { return "boolfunc" }
 
 // shownDefault returns a flag's default as a user would type it: 15m for pflag's 15m0s, and nothing
 // for an empty list.
