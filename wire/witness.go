@@ -3,7 +3,6 @@ package wire
 import (
 	"context"
 	"strconv"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc/metadata"
@@ -25,11 +24,6 @@ const (
 	HealthClockJumped = "holds, because its clock has jumped"
 	HealthOldCopy     = "holds, because its ledger is an old copy"
 )
-
-// IsHold reports whether a text has the health of a verifier that holds.
-func IsHold(text string) bool {
-	return strings.Contains(text, HealthClockJumped) || strings.Contains(text, HealthOldCopy)
-}
 
 // Witness is what a gateway knows independently of the verifiers.
 type Witness struct {

@@ -112,7 +112,7 @@ and includes queries that were asked after a move or a discharge.`,
 func lineRows(lines []Line, format cli.Format) cli.Rows {
 	rows := cli.Rows{Head: []string{"index", "type", "signer", "query", "what", "handling"}}
 	for _, x := range lines {
-		rows.AddMarked(format, x.Marking, x.Index, x.Type, x.Signer, x.Query, x.Summary)
+		rows.AddMarked(format, x.Marking, x.Index, x.Type, x.Signer, x.Query, x.summaryIn(format))
 	}
 	return rows
 }

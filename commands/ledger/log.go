@@ -9,6 +9,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/config"
 	"statnet/internal/cli"
 )
 
@@ -33,6 +34,15 @@ func describeLeaf(index uint64, leaf []byte) (Line, record.Envelope, error) {
 		l.Query = hex.EncodeToString(id[:8])
 	}
 	return l, e, nil
+}
+
+// summaryIn returns the summary for an output format. Only a table has the word for a query's statistic.
+func (l Line) summaryIn(format cli.Format) string {
+	statistic, rest, ok := strings.Cut(l.Summary, " of ")
+	if !ok || format != cli.Table {
+		return l.Summary
+	}
+	return config.Word(statistic) + " of " + rest
 }
 
 // marking marks a QUERY whose result is individual-level data.

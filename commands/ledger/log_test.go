@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"statnet/chain/record"
+	"statnet/internal/cli"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 )
@@ -57,6 +58,12 @@ func TestLogSaysWhatHappened(t *testing.T) {
 	if _, _, err := describeLeaf(7, []byte("junk")); err == nil {
 		t.Error("a leaf of junk has a line")
 	}
+}
+
+func TestOnlyATableCallsACourseATrend(t *testing.T) {
+	x := Line{Summary: summarisePayload(&record.Query{Statistic: "course", Params: []byte("v1 rr")})}
+	must.Contains(t, x.summaryIn(cli.Table), "trend of rr")
+	must.Contains(t, x.summaryIn(cli.CSV), "course of rr")
 }
 
 // TestOlderRecordsAreExplained covers the query records from before protocol version 5, which

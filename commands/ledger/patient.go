@@ -167,7 +167,7 @@ func queryRows(all []Query, format cli.Format) cli.Rows {
 		if q.LeftOut != "" && format == cli.Table {
 			q.Within += " (" + strings.ReplaceAll(q.LeftOut, "_", " ") + ")"
 		}
-		rows.AddMarked(format, q.Marking, q.Index, q.Query, q.Asked.Format("2006-01-02 15:04"), q.Signer, q.Summary, about, q.Within)
+		rows.AddMarked(format, q.Marking, q.Index, q.Query, q.Asked.Format("2006-01-02 15:04"), q.Signer, q.summaryIn(format), about, q.Within)
 	}
 	return rows
 }

@@ -16,9 +16,9 @@ import (
 // probability 2e-13, so repeated failures indicate a broken random generator.
 const maxEncryptions = 3
 
-// makePart encrypts the sums of part i and, for a proven query, proves the ciphertext. An
-// unprovable ciphertext is destroyed and replaced, because publishing it would leak information
-// about its randomness.
+// makePart encrypts the sums of part i and, for a proven query, proves the ciphertext:
+// query step Q4. An unprovable ciphertext is destroyed and replaced, because publishing it would
+// leak information about its randomness.
 func (g *Gateway) makePart(ctx context.Context, p *plan, c Cipher, i int, part []contribution) (store.Part, error) {
 	sel := p.spec.Selection()
 	if i > 0 {

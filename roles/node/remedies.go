@@ -73,6 +73,9 @@ func (r Remedies) forVerifier(file string) string {
 // ForRepairWhileRunning returns the remedy for a repair that finds its verifier running.
 func (r Remedies) ForRepairWhileRunning() string {
 	service := nodeconfig.ServiceOf(r.Node)
+	if service.IsChildOfUp() { // that also stops the peers which the repair needs
+		return service.Stop() + `, then run this command again; see "A file is damaged" in docs/troubleshooting.md`
+	}
 	return service.Stop() + ", then run this command again; afterwards: " + service.Start()
 }
 

@@ -64,7 +64,7 @@ func TestARepairUnderUpLeavesTheOtherVerifiersRunning(t *testing.T) {
 
 	description := filepath.Join(c.dir, nodeconfig.ClusterDir, "ward.yaml")
 	testkit.Edit(t, description, func(text []byte) []byte { return append(text, "host: 127.0.0.1\n"...) })
-	inOrder(t, c.ForRepairWhileRunning(), "stop statnet up", "afterwards: statnet up")
+	inOrder(t, c.ForRepairWhileRunning(), "stop statnet up", "run this command again", `"A file is damaged"`)
 	must.Contains(t, c.ForRepairWithoutPeers(), "statnet up --dir "+cli.QuotePath(c.dir))
 	testkit.Write(t, description, testkit.Read(t, "../../deploy/study.yaml"))
 	must.Lacks(t, c.ForRepairWithoutPeers(), "statnet up") // a founded cluster's verifiers run on other machines

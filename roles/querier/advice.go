@@ -134,7 +134,7 @@ func (q *Querier) flagsOf(rec *record.Query) failure.Flags {
 		return q.Flags
 	}
 	spec := StoredQuery{Record: rec}.Spec()
-	flags := failure.Flags{"--stat " + rec.Statistic, "--signal " + string(spec.Signal), "--cohort " + rec.Cohort, "--purpose " + rec.Purpose}
+	flags := failure.Flags{"--stat " + config.Word(rec.Statistic), "--signal " + string(spec.Signal), "--cohort " + rec.Cohort, "--purpose " + rec.Purpose}
 	flags = append(append(flags, failure.WindowFlags(unixTime(rec.From), unixTime(rec.To))...), fmt.Sprint("--min-cohort ", rec.MinCohort))
 	switch {
 	case spec.Statistic == stat.Quantile:

@@ -191,7 +191,7 @@ func TestTheAuditOfAnHonestTrendAfterItsCohortsChanged(t *testing.T) {
 
 			lines, err := signAndAudit(t, q, storedReceipt(t, again))
 			must.OK(t, err)
-			must.ContainsIf(t, lines, "result: course of rr", tt.isConfirmed)
+			must.ContainsIf(t, lines, "result: trend of rr", tt.isConfirmed)
 		})
 	}
 }

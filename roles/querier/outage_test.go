@@ -18,6 +18,7 @@ import (
 	"statnet/test/fsmtest"
 	"statnet/test/level"
 	"statnet/test/must"
+	"statnet/wire"
 )
 
 func TestMissingAnswersAreExplainedByAnOutage(t *testing.T) {
@@ -46,6 +47,15 @@ func TestMissingAnswersAreExplainedByAnOutage(t *testing.T) {
 			must.Contains(t, explain.Page(err).What, tt.page)
 			must.Contains(t, fmt.Sprint(q.outageWarnings(t.Context(), []string{"gw-2"})), tt.warning)
 		})
+	}
+}
+
+func TestOnlyAHoldSendsTheDoctorToTheOperator(t *testing.T) {
+	w, q := newFakeCluster(t)
+	for health, isHold := range map[string]bool{wire.HealthClockJumped: true, wire.HealthOldCopy: true, chain.QuotaUsedUp: false} {
+		w.Unhealthy = []node.VerifierHealth{{ID: "v1", Health: health}}
+		page := explain.Page(q.unreachableError(t.Context(), planning, errors.New("no quorum")))
+		must.ContainsIf(t, page.What, "needs its operator", isHold)
 	}
 }
 

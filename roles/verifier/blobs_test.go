@@ -10,7 +10,6 @@ import (
 
 	"statnet/chain/consensus"
 	"statnet/chain/record"
-	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -53,7 +52,6 @@ func TestEpochProofs(t *testing.T) {
 // TestEpochProofsRefuse checks that data which the proof cache declines is treated like any other
 // blob.
 func TestEpochProofsRefuse(t *testing.T) {
-	level.SkipIfQuick(t)
 	proof := bytes.Repeat([]byte{1}, record.EpochProofSize)
 	var p epochProofs
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)

@@ -10,9 +10,9 @@ import (
 	"statnet/chain/validate"
 )
 
-// validateAnswer checks an answer and stores the verdict in r. An error means that there is no
-// verdict: either the check could not run, or the error is a refusal of the node that delivered the
-// item.
+// validateAnswer checks an answer and stores the verdict in r: query step Q5. An error means that
+// there is no verdict: either the check could not run, or the error is a refusal of the node that
+// delivered the item.
 func (b *inbox) validateAnswer(ctx context.Context, gateway string, r *reply, item answers.Item) error {
 	r.code = record.CodeValid
 	if r.record.Declined() {

@@ -6,7 +6,7 @@
 //	slow    go test -tags e2e ./...            make test-all  as long as CI has time for
 //	long    go test -tags e2e,long -p 1 ./...  make nightly   minutes
 //
-// A quick test needs no mark. A security test keeps at least one case at this level.
+// A quick test needs no mark. Each kind of forgery or leak keeps at least one case at this level.
 //
 // A costly test calls [SkipIfQuick], or chooses its size by [Quick], [Seeds] or [Cases]. It thus
 // leaves make test, but stays in make race and make test32. Those targets use -short, because most

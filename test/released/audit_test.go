@@ -126,7 +126,7 @@ func TestNoReleasedTrendFailsItsAudit(t *testing.T) {
 				trends++
 				out, err := audit(t, dir, file, flags...)
 				must.Equal(t, err == nil || cli.CodeOf(err) == cli.Partial, true)
-				must.ContainsIf(t, out, "ok  result: course of rr", slices.Contains(confirmed, release))
+				must.ContainsIf(t, out, "ok  result: trend of rr", slices.Contains(confirmed, release))
 				must.ContainsIf(t, out, "NOT CONFIRMED: the figures, because this release computes other values", !slices.Contains(confirmed, release))
 			}
 			must.Equal(t, trends > 0, true)

@@ -32,7 +32,7 @@ var keyedPatients = []string{"p-0001", "p-0002", "p-0003", "p-0004", "p-0005"}
 func TestReceiptsWithKeysStayVerifiable(t *testing.T) {
 	const sumProofs = "ok  proofs: 3 of key, answers and shares verified again"
 	const fourEpochs = "ok  epochs: all 4 proofs verified again"
-	const trend = "ok  result: course of rr has the figures in result.json, for 2 patients (p-0001, p-0002), "
+	const trend = "ok  result: trend of rr has the figures in result.json, for 2 patients (p-0001, p-0002), "
 	dirs := map[string]string{keyedCluster: unpack(t, keyedCluster), provenStudy: unpack(t, provenStudy)}
 	for _, tt := range []struct {
 		release, file, querier string

@@ -60,7 +60,7 @@ func (w *homeWard) checkBothWatches(t *testing.T) {
 		must.OK(t, err)
 		return len(stored)
 	}
-	countLogged := func() int { return strings.Count(w.operate("ledger", "log", "--patient", "p-0001"), "course") }
+	countLogged := func() int { return strings.Count(w.operate("ledger", "log", "--patient", "p-0001"), "trend") }
 	stored, logged := countStored(), countLogged()
 	harness.Succeeds(t, "query", "--stat", "mean", "--window", "24h", "--config", w.File("dr-a"))
 	defer w.Fleet.Stop("notify-op-1", "notify-dr-a")

@@ -3,7 +3,6 @@ package explain
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -13,7 +12,6 @@ import (
 	"statnet/roles/node"
 	"statnet/roles/node/clock"
 	"statnet/roles/querier/failure"
-	"statnet/wire"
 )
 
 // aboutCluster words the failures of other nodes and of this computer. It returns the zero value for other kinds.
@@ -91,10 +89,10 @@ func aboutCluster(kind failure.Kind, cause error) wording {
 }
 
 func ledgerUnavailable(k failure.LedgerUnavailable) wording {
-	if i := slices.IndexFunc(k.Unhealthy, wire.IsHold); i >= 0 { // all verifiers of the computer say the same
+	if k.Hold != "" {
 		return wording{
-			terminal: Text{What: k.Operation + ": the ledger is not available", Cause: k.Unhealthy[i], Next: "tell the operator; statnet status has the remedy"},
-			page:     Text{What: "The ward's computer needs its operator", Cause: k.Unhealthy[i], Next: checkWardPage},
+			terminal: Text{What: k.Operation + ": the ledger is not available", Cause: k.Hold, Next: "tell the operator; statnet status has the remedy"},
+			page:     Text{What: "The ward's computer needs its operator", Cause: k.Hold, Next: checkWardPage},
 		}
 	}
 	cause := fmt.Sprintf("%d of %d verifiers reachable, %d must sign", k.Reachable, k.Verifiers, k.Quorum)

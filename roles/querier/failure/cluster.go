@@ -14,6 +14,7 @@ type LedgerUnavailable struct {
 	Operation                    string
 	Reachable, Verifiers, Quorum int
 	Unhealthy                    []string // what the unhealthy verifiers say about themselves
+	Hold                         string   // the one of these that explains a hold; "" if no verifier holds
 }
 
 // Updating is a ledger that waits for an update of its verifiers.

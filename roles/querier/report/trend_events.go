@@ -168,7 +168,7 @@ func describeEctopy(beats uint64, share float64, analysedSeconds uint64) string 
 	return text + " in " + FormatSeconds(analysedSeconds) + " of analysed ECG"
 }
 
-// The functions below keep the figures of dangerous events in the line of a patient among several.
+// The line of a patient among several keeps the figures of her dangerous events.
 
 // selectDangerous returns the dangerous events that need words beside the title of a finding: of each
 // priority the most urgent one, and the one with the worst rate. It counts the remaining ones, except
