@@ -14,7 +14,7 @@ import (
 )
 
 // pages maps a command to its page of the manual. A command without an entry has its parent's page.
-var pages = map[string]string{
+var pages = map[string]string{ //nolint:gosec // the page of statnet token is no credential
 	"statnet":                 "README.md",
 	"statnet backup":          "docs/backup.md",
 	"statnet bench":           "docs/performance.md#measure-your-own-machine",

@@ -13,6 +13,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/receipt"
 	"statnet/chain/record"
+	"statnet/config"
 	"statnet/test/fsmtest"
 	"statnet/test/level"
 	"statnet/test/must"
@@ -67,7 +68,7 @@ func TestFrozenReceiptsAreConfirmed(t *testing.T) {
 			must.OK(t, r.VerifyEpochs(t.Context(), r.checked, receipt.OnlyKeys(&queriertest.Keys{Digest: r.checked.Query.Proofs}), t.Logf))
 			why, _, _ := strings.Cut(r.checked.Unconfirmed(true), ". ") // "" is exit code 0, and anything else 3
 			must.Equal(t, why, map[bool]string{true: "the epochs, because the receipt lacks the proofs"}[strings.HasPrefix(name, "course")])
-			must.Contains(t, verdict, "ok  result: "+r.checked.Query.Record.Statistic)
+			must.Contains(t, verdict, "ok  result: "+config.Word(r.checked.Query.Record.Statistic))
 			must.ContainsIf(t, verdict, "result: it is partial", name == "partial")
 			must.ContainsIf(t, verdict, "ms2, PARTIAL, for cohort", name == "partial")
 			must.ContainsIf(t, verdict, "PARTIAL", name == "partial")
