@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // field is one key of a YAML mapping, read from the tags of a struct field.
@@ -22,8 +23,15 @@ type field struct {
 	document bool // only a policy document may have the key
 }
 
-// fieldsOf lists the keys of a struct type in the order of the source.
+// fieldsByType spares each entry of a long list the parsing of the same tags.
+var fieldsByType sync.Map
+
+// fieldsOf lists the keys of a struct type in the order of the source. The caller must change neither
+// the list nor an enum.
 func fieldsOf(t reflect.Type) []field {
+	if known, ok := fieldsByType.Load(t); ok {
+		return known.([]field)
+	}
 	var out []field
 	for i := range t.NumField() {
 		tag := t.Field(i).Tag
@@ -38,12 +46,13 @@ func fieldsOf(t reflect.Type) []field {
 		}
 		out = append(out, f)
 	}
+	fieldsByType.Store(t, out)
 	return out
 }
 
 // fileFields is like fieldsOf, without the keys that node.yaml, cluster.yaml and ward.yaml cannot have.
 func fileFields(t reflect.Type) []field {
-	return slices.DeleteFunc(fieldsOf(t), func(f field) bool { return f.document })
+	return slices.DeleteFunc(slices.Clone(fieldsOf(t)), func(f field) bool { return f.document })
 }
 
 // sample returns the example line for an error message.

@@ -2,6 +2,7 @@ package config
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 )
 
@@ -66,7 +67,7 @@ func keysOfType(t reflect.Type, path string) []Key {
 	var out []Key
 	for _, f := range fileFields(t) {
 		ft, at := t.Field(f.index).Type, join(path, f.key)
-		out = append(out, Key{Path: at, Type: describeType(ft), Doc: f.doc, Default: f.def, Example: f.example, Enum: f.enum, Required: f.required, Reload: f.reload})
+		out = append(out, Key{Path: at, Type: describeType(ft), Doc: f.doc, Default: f.def, Example: f.example, Enum: slices.Clone(f.enum), Required: f.required, Reload: f.reload})
 		if isTextual(ft) {
 			continue
 		}

@@ -101,7 +101,7 @@ const PerPatient = "patients"
 // Statistics lists the statistics that defaults grant: all but [PerPatient]. Package stat computes
 // them, and a test keeps the two lists equal.
 func Statistics() []string {
-	return slices.DeleteFunc(statisticsField().enum, func(s string) bool { return s == ECG || s == PerPatient })
+	return slices.DeleteFunc(slices.Clone(statisticsField().enum), func(s string) bool { return s == ECG || s == PerPatient })
 }
 
 func statisticsField() field {
