@@ -26,7 +26,7 @@ func (w *Ward) editLoans(edit func(*config.Cluster)) {
 // lend gives a patient a new numbered patch in the next policy.
 func (w *Ward) lend(p *Patient) {
 	w.lastPatch++
-	p.lent, p.Patch = w.lastPatch, w.lastPatch.String()
+	p.lent, p.Patch = w.lastPatch, w.lastPatch.ForStaff()
 	w.editLoans(func(c *config.Cluster) { must.OK(w.t, numbered.Lend(c, p.lent, p.ID)) })
 }
 
