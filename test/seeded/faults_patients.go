@@ -13,7 +13,7 @@ var patientsFaults = []Fault{
 	{"the statistic patients counts a moved patient twice", "chain/fsm",
 		"own := cfg.segmentsOf(q, p); len(own) > 1 {", "own := cfg.segmentsOf(q, p); false {", "test/network", "TestAModifiedQuerierSinglesOutNoPatient"},
 	{"the statistic patients lacks a silent gateway", "chain/fsm",
-		"a == nil || !a.Stands() || slices.ContainsFunc(a.Record.Omissions, isUncommitted) {", "a != nil && slices.ContainsFunc(a.Record.Omissions, isUncommitted) {", "test/network", "TestAModifiedQuerierSinglesOutNoPatient"},
+		"a == nil || !a.Stands() || slices.ContainsFunc(a.Record.Omissions, isUncommitted) {", "a != nil && slices.ContainsFunc(a.Record.Omissions, isUncommitted) {", "chain/fsm", "TestPatientsWaitsForEveryGateway"},
 	{"a clinical rule lowers the cells of a study", "chain/disclosure",
 		"max(to[0].K, int(a.query.Apart))\n\treturn to", "to[0].K\n\treturn to", "chain/disclosure", "TestEveryCellHasTenPatients"},
 	{"an unused clinical rule lowers the cells of pooled research", "chain/disclosure",
