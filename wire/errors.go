@@ -184,10 +184,12 @@ func contextStatus(err error) error {
 	return err
 }
 
-// cleanText truncates a peer's text and replaces the characters that could
-// forge a log line.
-func cleanText(s string) string {
-	s = strings.ToValidUTF8(s[:min(len(s), maxText)], "?")
+// cleanText truncates a peer's text, and applies [cleanWhole].
+func cleanText(s string) string { return cleanWhole(s[:min(len(s), maxText)]) }
+
+// cleanWhole replaces the characters of a peer's text that could forge a log line.
+func cleanWhole(s string) string {
+	s = strings.ToValidUTF8(s, "?")
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f || r == utf8.RuneError {
 			return '?'

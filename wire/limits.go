@@ -109,16 +109,20 @@ func statusToPB(s NodeStatus) *pb.StatusServiceGetResponse {
 	}
 }
 
-// maxStatusItems bounds the lists of a status.
-const maxStatusItems = 4096
+// Limits of a status. A roster has at most maxStatusItems members, and a node reports several details of each.
+const (
+	maxStatusItems = 4096
+	maxDetails     = 16 * maxStatusItems
+)
 
 // statusFromPB converts a status and sanitises every text in it, because it is
-// printed on an operator's terminal and the sender may be hostile.
+// printed on an operator's terminal and the sender may be hostile. It cuts no
+// detail, because some are JSON that grows with the roster; [MaxMessage] bounds them.
 func statusFromPB(path string, r *pb.StatusServiceGetResponse) (NodeStatus, error) {
 	if r.GetPath() != path {
 		return NodeStatus{}, NewError(CodeBadAnswer, "status is about another node")
 	}
-	if len(r.GetAttached()) > maxStatusItems || len(r.GetDetail()) > maxStatusItems || len(r.GetRoot()) > digestSize {
+	if len(r.GetAttached()) > maxStatusItems || len(r.GetDetail()) > maxDetails || len(r.GetRoot()) > digestSize {
 		return NodeStatus{}, NewError(CodeBadAnswer, "status has too many items")
 	}
 	s := NodeStatus{
@@ -132,7 +136,7 @@ func statusFromPB(path string, r *pb.StatusServiceGetResponse) (NodeStatus, erro
 		if s.Detail == nil {
 			s.Detail = map[string]string{}
 		}
-		s.Detail[cleanText(k)] = cleanText(v)
+		s.Detail[cleanText(k)] = cleanWhole(v)
 	}
 	return s, nil
 }

@@ -34,6 +34,7 @@ var realClock = map[string]string{
 	"commands/patient/running_test.go":             "a gateway on real sockets; its one epoch is fixed once, an hour back",
 	"roles/operator/issuer/handler_test.go":        certificates,
 	"roles/operator/issuer/issuer_test.go":         certificates,
+	"roles/operator/issuer/machines_test.go":       "nodes on real sockets, whose deposits are always new",
 	"roles/operator/issuer/tokens_test.go":         certificates,
 	"roles/node/join_test.go":                      certificates,
 	"roles/node/maintain_test.go":                  certificates,

@@ -61,7 +61,7 @@ func (c *Cluster) askHolder(ctx context.Context, n *node.Node, issuer string) {
 	if err != nil {
 		c.Machines.Unknown = "the issuer of " + n.Config.Renew.Issuer + " does not answer"
 	} else if json.Unmarshal([]byte(s.Detail[MachinesKey]), &c.Machines.all) != nil {
-		c.Machines.Unknown = "the issuer of " + n.Config.Renew.Issuer + " needs an update"
+		c.Machines.Unknown = "the issuer of " + n.Config.Renew.Issuer + " does not list them"
 	}
 	c.judgeMachines()
 	if now := n.Live(); !chain.AllowsReturn(now.N(), now.F(), now.Q()) {
@@ -71,12 +71,13 @@ func (c *Cluster) askHolder(ctx context.Context, n *node.Node, issuer string) {
 
 // judgeMachines lists the machines that a restore would not bring back as they are.
 func (c *Cluster) judgeMachines() {
+	gateways := c.gateways()
 	for _, m := range c.Machines.all {
 		differs := func(g Node) bool {
 			isKnown := g.Running() && g.protection.State != wire.ProtectionUnknown && slices.Contains(m.Nodes, g.Path)
 			return isKnown && (g.protection.State == wire.ProtectionOff) != slices.Contains(m.OptedOut, g.Path)
 		}
-		if !m.IsHeld || slices.ContainsFunc(c.gateways(), differs) {
+		if !m.IsHeld || slices.ContainsFunc(gateways, differs) {
 			c.Machines.Unprotected = append(c.Machines.Unprotected, m.UnprotectedMachine)
 		}
 	}

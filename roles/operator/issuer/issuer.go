@@ -75,7 +75,7 @@ func (i *Issuer) open() error {
 	i.keeper = newKeeper(n, i.ledger)
 	i.nodes.RegisterDeposits(i.keeper.holder)
 	if len(n.Cluster.SharedComputer) == 0 {
-		i.machines = &machineFiles{node: n}
+		i.machines = &machineFiles{node: n, isElsewhere: map[string]bool{}}
 		i.nodes.RegisterMachines(i.machines)
 	}
 	return nil

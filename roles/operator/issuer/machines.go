@@ -32,6 +32,10 @@ var isHere = []byte("on the issuer's machine\n")
 type machineFiles struct {
 	node *node.Node
 	mu   sync.Mutex // guards the files
+
+	// isElsewhere has the ids whose files are of other machines. Every node asks each minute for those of this one, and
+	// reading all others each time would hold up the status of a large cluster. Guarded by mu.
+	isElsewhere map[string]bool
 }
 
 // caller returns the id of the node that has made a call. It refuses any enrolment but the roster's, because the
@@ -55,6 +59,7 @@ func (m *machineFiles) HandMachineFile(ctx context.Context, machine string, seal
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	delete(m.isElsewhere, id)
 	if err := (backup.MachineFile{Sealed: sealed, Keys: keys}).Hold(m.node.Config.DataDir, id); err != nil {
 		return wire.NewError(wire.CodeUnavailable, "store the file of %s: %v", id, err)
 	}
@@ -77,9 +82,10 @@ func (m *machineFiles) TakeMachineFile(ctx context.Context, machine string, held
 		return out, nil
 	}
 	taken := m.taken()
-	for _, f := range m.files() {
+	for _, f := range m.files(m.isElsewhere) {
 		switch {
 		case !f.isHere:
+			m.isElsewhere[f.id] = true
 		case !slices.ContainsFunc(held, func(digest []byte) bool { return bytes.Equal(digest, f.Digest()) }):
 			out.ID, out.Sealed = f.id, f.Sealed
 			return out, nil
@@ -102,13 +108,15 @@ type memberFile struct {
 
 func (f memberFile) takenLine() []byte { return fmt.Appendf(nil, "%x\n", f.Digest()) }
 
-// files returns the issuer's own file, and then those that members have submitted.
-func (m *machineFiles) files() []memberFile {
+// files returns the issuer's own file, and then those that members have submitted, except for some ids.
+func (m *machineFiles) files(except map[string]bool) []memberFile {
 	c := m.node.Config
 	all := []memberFile{{backup.OwnMachineFile(c.Dir), c.ID, true}}
 	for _, n := range m.node.Live().Members() {
-		f := backup.HeldMachineFile(c.DataDir, n.ID)
-		all = append(all, memberFile{f, n.ID, f.Has(isHere)})
+		if !except[n.ID] {
+			f := backup.HeldMachineFile(c.DataDir, n.ID)
+			all = append(all, memberFile{f, n.ID, f.Has(isHere)})
+		}
 	}
 	return slices.DeleteFunc(all, func(f memberFile) bool { return f.Sealed == nil })
 }
@@ -123,12 +131,13 @@ func (m *machineFiles) addReport(detail map[string]string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	roster, ward, taken := m.node.Live(), nodeconfig.WardOf(m.node.Config.Dir), m.taken()
-	files := m.files()
+	files := m.files(nil)
 	var report []health.HeldMachine
 	for _, machine := range founding.MachinesNow(ward, roster) {
 		held, isSealed := health.HeldMachine{UnprotectedMachine: describe(machine, ward), IsHeld: true}, true
 		for _, n := range machine.Nodes {
-			at := slices.IndexFunc(files, func(f memberFile) bool { return f.Has(keyLinesOf(n, roster)) })
+			keys := keyLinesOf(n, roster)
+			at := slices.IndexFunc(files, func(f memberFile) bool { return f.Has(keys) })
 			switch {
 			case at < 0:
 				held.IsHeld, isSealed = false, false
