@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"statnet/config"
@@ -151,6 +152,7 @@ func applyFile(file, dir string, first map[string]agreed, gateways []*config.Nod
 			continue
 		}
 		m := merge{base: &base, files: files, edited: info.ModTime(), listed: now.PatientsAt(g.ID)}
+		m.stored = sync.OnceValue(func() map[string]filesource.Identity { return gateway.ImportedFiles(n) })
 		if _, err := nodeconfig.EditPatches(n.File, "", func(present []config.Patch) ([]config.Patch, error) { return m.of(g.Patches, present), nil }); err != nil {
 			return err
 		}
@@ -169,6 +171,8 @@ type merge struct {
 	files  filesource.NewCluster
 	edited time.Time // when the file was written
 	listed []string  // the gateway's patients on the ledger
+
+	stored func() map[string]filesource.Identity // see [gateway.ImportedFiles]
 
 	changed, removed, kept, unlisted []string // patients
 }
@@ -220,14 +224,18 @@ func (m *merge) of(asked, present []config.Patch) []config.Patch {
 	return present
 }
 
-// isMisplaced reports whether the YAML file has dropped a patch whose file is now that of another, or is gone, as after
-// the correction of a pseudonym. The gateway takes the recording from her if it imports that for another patient.
+// isMisplaced reports whether the YAML file has dropped a patch whose file is now that of another, as after the
+// correction of a pseudonym. The gateway takes the recording from her if it imports that for another patient. A file that
+// is gone may have been renamed, or lost with a disk, so her stored recording stands for it.
 func (m *merge) isMisplaced(p config.Patch, others []config.Patch) bool {
 	if textOf(p.Source) != m.base.Sources[p.Patient].Written || m.edited.Before(m.base.Edited) {
 		return false
 	}
 	hers, err := filesource.Identify(p.Source)
-	return errors.Is(err, fs.ErrNotExist) || slices.ContainsFunc(others, func(other config.Patch) bool {
+	if err != nil {
+		hers = m.stored()[p.Patient]
+	}
+	return slices.ContainsFunc(others, func(other config.Patch) bool {
 		id, err := filesource.Identify(other.Source)
 		return err == nil && id.MayEqual(hers)
 	})

@@ -1,6 +1,9 @@
 package up
 
 import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -8,9 +11,11 @@ import (
 	"time"
 
 	"statnet/config"
+	"statnet/roles/gateway"
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
 	"statnet/roles/node/nodeconfig"
+	"statnet/store"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -202,6 +207,42 @@ func TestACorrectedPseudonymLeavesNoPatchBehind(t *testing.T) {
 	s.expect("a a.txt 2019, c b.txt 0001", "the patches of c are taken", "the patches of b are removed")
 	s.edit(s.o.file, "patient: c", "patient: b")
 	s.expect(asAtFirst, "the patches of b are taken", "the patches of c are removed")
+}
+
+// imported stores the state that the gateway has after it has imported a patient's file.
+func (s *editedStudy) imported(patient, file string) {
+	n, err := config.ReadNode(s.settings)
+	must.OK(s.t, err)
+	sum := sha256.Sum256(testkit.Read(s.t, file))
+	must.OK(s.t, os.MkdirAll(n.DataDir, 0o700))
+	st, err := store.Open(filepath.Join(n.DataDir, gateway.StoreFile), store.Options{})
+	must.OK(s.t, err)
+	_, err = st.Append(store.Batch{patient: {State: fmt.Appendf(nil, `{"kind":"wfdb","done":true,"content":{"checksum":"%x"}}`, sum)}})
+	must.OK(s.t, errors.Join(err, st.Close()))
+}
+
+func TestAMissingFileRemovesAPatchOnlyIfAnotherHasItsRecording(t *testing.T) {
+	level.SkipIfQuick(t)
+	for name, tt := range map[string]struct {
+		isImported bool
+		becomes    string // the name of b's file, which the YAML file drops
+		want, says string
+	}{
+		"it was lost with the disk":    {true, "lost.txt", asAtFirst + ", c c.txt 0001", "lacks the patches of b"},
+		"it has never been imported":   {false, "lost.txt", asAtFirst + ", c c.txt 0001", "lacks the patches of b"},
+		"it was renamed for its owner": {true, "c.txt", "a a.txt 2019, c c.txt 0001", "the patches of b are removed"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newEditedStudy(t)
+			dir := filepath.Dir(s.o.file)
+			if tt.isImported {
+				s.imported("b", filepath.Join(dir, "b.txt"))
+			}
+			must.OK(t, os.Rename(filepath.Join(dir, "b.txt"), filepath.Join(dir, tt.becomes)))
+			s.edit(s.o.file, patchOfB, "{id: f3, patient: c, source: {kind: wfdb, file: c.txt}}")
+			s.expect(tt.want, tt.says)
+		})
+	}
 }
 
 func TestALatePatchTakesNoOtherPatientsID(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -303,4 +304,23 @@ func (g *Gateway) isUnprovable(patient string, span record.Span) bool {
 	}
 	runs, err := g.Store.Uncommitted(patient, run.From, run.To, endless)
 	return err == nil && slices.Equal(runs, []store.Run{run})
+}
+
+// ImportedFiles returns the identities of the files that a stopped gateway of a study has imported, by patient. It lacks
+// those that it cannot read.
+func ImportedFiles(n *config.Node) map[string]filesource.Identity {
+	if LacksStore(n) {
+		return nil
+	}
+	st, err := store.Open(filepath.Join(n.DataDir, StoreFile), store.Options{})
+	if err != nil {
+		return nil // the gateway reports that
+	}
+	defer st.Close()
+	files := map[string]filesource.Identity{}
+	for _, p := range n.Patches {
+		state, _ := st.State(p.Patient)
+		files[p.Patient] = intake.ImportedContent(state)
+	}
+	return files
 }
