@@ -40,7 +40,7 @@ func reportProtection(n *node.Node, to *node.Depository, gateway func() *Gateway
 		if to != nil {
 			p.Holder, isHere = to.Holder()
 		}
-		p.IsLocal = isBesideIssuer && !slices.ContainsFunc(n.Live().Verifiers, n.IsApartFromIssuer)
+		p.IsLocal = isBesideIssuer && len(n.Placement(n.Live()).VerifiersApart()) == 0
 		p.State = wire.ProtectionOff
 		if _, err := key(); !errors.Is(err, errOptedOut) {
 			p.State = gateway().depositor.protection(isHere)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
+	"statnet/roles/node"
 	"statnet/roles/node/backup"
 	"statnet/store"
 	"statnet/wire"
@@ -49,7 +50,7 @@ func (d *depositor) judgeSeries(s depositState, held wire.Deposits, key backup.S
 		return replaceAnyway, nil
 	case s.DamagedSince != 0:
 		return keepSeries, nil
-	case !s.isOnlySeries(), max(age, -age) >= seriesEpochs:
+	case !s.isOnlySeries(), max(age, -age) >= seriesEpochs, d.g.IsMoving != nil && d.g.IsMoving():
 		return replaceIfIntact, nil
 	}
 	return keepSeries, nil
@@ -106,9 +107,8 @@ func (d *depositor) replaceIfDue(ctx context.Context) (hasUploaded bool, err err
 		if err != nil {
 			return err
 		}
-		if d.g.Holder != nil && !held.AreOff {
-			holder, _ := d.g.Holder()
-			s.Copies.Holders = append(slices.DeleteFunc(s.Copies.Holders, func(h string) bool { return h == holder }), holder)
+		if held.Series != 0 {
+			d.noteHolder(s)
 		}
 		isResumed = s.resumeLeft(held)
 		if v, err = d.judgeSeries(*s, held, key); v != keepSeries {
@@ -137,11 +137,18 @@ func (d *depositor) replaceIfDue(ctx context.Context) (hasUploaded bool, err err
 			return nil
 		})
 	}
+	if errors.Is(err, node.ErrNoRoomToMove) {
+		d.g.Config.Log.Warn("the deposits stay with the issuer, whose machine must therefore keep running", "err", err)
+		if err := d.inTurn(ctx, func(s *depositState) error { s.Claimed = before.Claimed; return nil }); err != nil {
+			return true, err
+		}
+		return d.replaceIfDue(ctx)
+	}
 	if err != nil {
 		return true, err
 	}
 	next := seriesState{Claimed: series, Series: series, Key: key.ID(), Began: began, Count: 1, Mark: mark, Damage: mark.Damage}
-	if err := d.inTurn(ctx, func(s *depositState) error { s.goOn(next); return nil }); err != nil {
+	if err := d.inTurn(ctx, func(s *depositState) error { s.goOn(next); d.noteHolder(s); return nil }); err != nil {
 		return true, err
 	}
 	d.g.Config.Log.Info("the store is deposited", "series", series)
@@ -149,6 +156,14 @@ func (d *depositor) replaceIfDue(ctx context.Context) (hasUploaded bool, err err
 		d.g.Config.Log.Warn("the deposits have damaged rows of gateway.db, which no restore cures", "rows", len(mark.Damage))
 	}
 	return true, d.depositChanges(ctx, noSample) // only this removes the former series
+}
+
+// noteHolder makes the chosen holder the last of those that have had deposits.
+func (d *depositor) noteHolder(s *depositState) {
+	if d.g.Holder != nil {
+		holder, _ := d.g.Holder()
+		s.Copies.Holders = append(slices.DeleteFunc(s.Copies.Holders, func(h string) bool { return h == holder }), holder)
+	}
 }
 
 // noteDamage keeps the series from now on, because the store has a damaged row that the series may have intact.

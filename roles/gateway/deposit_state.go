@@ -58,6 +58,12 @@ func readDepositState(st *store.Store) (s depositState, err error) {
 	return s, nil
 }
 
+// seriesIn returns the number of a store's present series, or 0 if it has none that can be read.
+func seriesIn(st *store.Store) uint64 {
+	s, _ := readDepositState(st)
+	return s.Series
+}
+
 // position changes whenever the state does.
 func (s depositState) position() [5]uint64 {
 	return [5]uint64{s.Claimed, s.Series, s.Count, uint64(s.DamagedSince), uint64(len(s.Copies.Holders))}

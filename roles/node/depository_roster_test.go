@@ -44,7 +44,7 @@ func TestDepositsAreFoundAtAVerifierThatHasMoved(t *testing.T) {
 	serveDeposits(t, wardtest.Open(t, w, "op-1"), issuerAt, wire.Deposits{Machine: gateway.Machine})
 	serveDeposits(t, wardtest.Open(t, w, "v1"), movedTo, wire.Deposits{Machine: "there", Series: 5})
 
-	own := gateway.Depository()
+	own := gateway.Depository(func() uint64 { return 0 })
 	_, err := own.Deposits(t.Context())
 	must.OK(t, err)
 	path, isHere := own.Holder()

@@ -128,6 +128,9 @@ func (c *Cluster) judgeRecordings(issuer string, now time.Time) {
 			}
 		}
 		c.noteFormerCopies(id, holder)
+		if holder == issuer {
+			c.noteRefusedMove(id, issuer)
+		}
 	}
 	if len(c.OptedOut) > 0 {
 		c.depositNotes = append(c.depositNotes, "Opted out by deposits: false, so their recordings are lost with their disks: "+strings.Join(c.OptedOut, ", ")+".")
@@ -152,6 +155,16 @@ func (c *Cluster) noteFormerCopies(id, present string) {
 		if holder != present && isReplaced && !r.Deposits[id].IsZero() {
 			c.depositNotes = append(c.depositNotes, holder+" still holds former deposits of "+id+", which no erasure reaches. Delete them there: "+
 				cli.Printable(path.Join(r.Dir, backup.FolderName, "deposits", id+".*")))
+		}
+	}
+}
+
+// noteRefusedMove says why a gateway still deposits at the issuer, if a verifier has refused to take over.
+func (c *Cluster) noteRefusedMove(id, issuer string) {
+	for _, holder := range slices.Sorted(maps.Keys(c.held)) {
+		if r := c.held[holder]; holder != issuer && r.Refused[id] != "" {
+			c.depositNotes = append(c.depositNotes, holder+" has no room for the deposits of "+id+", so they stay at "+issuer+", whose machine must keep running. "+
+				"Make room on the disk of "+cli.Printable(r.Dir)+" on the machine of "+path.Base(holder)+"; they then move within an hour.")
 		}
 	}
 }

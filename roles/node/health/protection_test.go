@@ -59,6 +59,7 @@ func TestStatusIsHealthyOnlyIfRealRecordingsAreProtected(t *testing.T) {
 		"synthetic, and refused":    {wire.ProtectionNeedless, testIssuer, reports{testIssuer: full}, cli.OK, "has refused a deposit of gw-1"},
 		"opted out":                 {wire.ProtectionOff, "", nil, cli.OK, "Opted out by deposits: false"},
 		"opted out late":            {wire.ProtectionOff, "", reports{testIssuer: heldSince(time.Hour)}, cli.OK, "operator/op-1 still holds former deposits"},
+		"a verifier has no room":    {wire.ProtectionHeld, testIssuer, reports{testIssuer: heldSince(0), testHolder: {Refused: full.Refused}}, cli.OK, "so they stay at operator/op-1"},
 		"another holder before":     {wire.ProtectionHeld, testHolder, reports{testIssuer: heldSince(time.Hour), testHolder: heldSince(0)}, cli.OK, "operator/op-1 still holds former deposits"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -1,7 +1,7 @@
 // Package holder stores gateways' deposits, reads them back, and deletes former ones. It cannot open them.
 //
 // A ward's issuer holds them in the ward's backup folder. Any other issuer holds them in its data directory, and so does a
-// verifier, for the gateways on the issuer's machine; see [node.Depository].
+// verifier; see [node.Depository].
 package holder
 
 import (

@@ -10,6 +10,7 @@ import (
 	"statnet/chain"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/roles/node/nodeconfig"
 	"statnet/roles/operator/provision"
 )
 
@@ -42,7 +43,7 @@ func (f *Founder) describe(c *config.Cluster) []string {
 	if f.Machine.Count(config.RoleGateway) > 0 {
 		lines = append(lines, c.AccessWarning())
 	}
-	lines = append(lines, f.describeHolders()...)
+	lines = append(lines, f.describeHolders(c)...)
 	switch {
 	case c.Q() == c.N() && !chain.AllowsReturn(c.N(), c.F(), c.Q()):
 		lines = append(lines, "With so few verifiers, all must run, and the cluster ends if one loses its disk.")
@@ -67,8 +68,8 @@ func (f *Founder) describe(c *config.Cluster) []string {
 
 // describeHolders says which machines will hold encrypted copies of this one's keys and recordings, and whose recordings
 // this one will hold.
-func (f *Founder) describeHolders() []string {
-	coordinator, others := f.Plan.Machines[0], f.Plan.Machines[1:]
+func (f *Founder) describeHolders(c *config.Cluster) []string {
+	coordinator := f.Plan.Machines[0]
 	keyHolder := coordinator.Name
 	if f.Machine.isCoordinator {
 		keyHolder = "Every other machine"
@@ -76,10 +77,7 @@ func (f *Founder) describeHolders() []string {
 	lines := []string{keyHolder + " will hold this machine's keys, encrypted under a passphrase that only you are shown."}
 	var held []string
 	for _, g := range f.Plan.Ward.Gateways {
-		holder := coordinator
-		if at := slices.IndexFunc(others, func(m Machine) bool { return m.Count(config.RoleVerifier) > 0 }); coordinator.has(g.ID) && at >= 0 {
-			holder = others[at]
-		}
+		holder := f.Plan.holderOf(g.ID, c)
 		switch isOwn := f.Machine.has(g.ID); {
 		case isOwn && (holder.has(g.ID) || !g.Deposits.On()):
 			lines = append(lines, "No other machine will hold the recordings of "+g.ID+", which would be lost with this disk.")
@@ -93,6 +91,19 @@ func (f *Founder) describeHolders() []string {
 		lines = append(lines, "This machine will hold the encrypted recordings of "+strings.Join(held, ", ")+".")
 	}
 	return lines
+}
+
+// holderOf returns the machine that will hold a gateway's deposits. That is its own if there is no other holder.
+func (p *Plan) holderOf(gateway string, c *config.Cluster) (holder Machine) {
+	issuer := p.Ward.Operators[0]
+	placement := nodeconfig.Placement{Issuer: config.Renew{Issuer: issuer.ID, Address: issuer.Address}, Verifiers: c.Verifiers}
+	for _, n := range placement.Holders(p.Machines[0].has(gateway)) {
+		holder = p.Machines[slices.IndexFunc(p.Machines, func(m Machine) bool { return m.has(n.ID) })]
+		if !holder.has(gateway) {
+			break
+		}
+	}
+	return holder
 }
 
 // powersIn returns what the machine's administrator can do without any other party.
