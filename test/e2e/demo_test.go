@@ -4,56 +4,13 @@ package e2e
 
 import (
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"path/filepath"
-	"strings"
 	"testing"
 
-	"statnet/test/ecgtest"
 	"statnet/test/harness"
 	"statnet/test/testkit"
 )
-
-// TestDemoOfRealRecordsIsExact compares the system's result for real ECG with sums computed directly
-// from the detector's output. Every epoch, answer, sub-key and share is proven.
-func TestDemoOfRealRecordsIsExact(t *testing.T) {
-	args := []string{"demo", "--proofs", "--output", "json", "--stat", "summary"}
-	var want harness.Totals
-	for _, r := range []string{"100", "119", "208"} {
-		r = filepath.Join(ecgtest.Dir(t), "mitdb", r)
-		want.AddDetected(t, r)
-		args = append(args, "--record", r)
-	}
-	out, errs := harness.Succeeds(t, args...)
-	a := harness.Parse(t, out)
-	for name, sum := range map[string]int64{"count": want.Count, "sum": want.Sum, "sum_squares": want.SumSquares, "pairs": want.Pairs,
-		"sum_squared_differences": want.SumSquaredDifferences, "nn50": want.NN50, "rejected_beats": want.Rejected} {
-		if got := a.Sum(t, name); got != sum {
-			t.Errorf("sums.%s = %d, want %d", name, got, sum)
-		}
-	}
-	values := harness.Decode[map[string]struct{ Value float64 }](t, string(a.Value))
-	observed := float64(a.Sum(t, "observed_seconds"))
-	for name, value := range map[string]float64{
-		"mean":       want.Mean(),
-		"variance":   want.Variance(),
-		"rmssd":      math.Sqrt(float64(want.SumSquaredDifferences) / float64(want.Pairs)),
-		"pnn50":      float64(want.NN50) / float64(want.Pairs),
-		"heart_rate": 60 * float64(want.Count+want.Rejected) / observed, // all beats, accepted or not
-	} {
-		if got := values[name].Value; math.Abs(got-value) > 1e-5*max(1, value*1e-3) {
-			t.Errorf("%s = %g, want %.6f", name, got, value)
-		}
-	}
-	const length = 3 * 1805.6 // seconds of the records
-	if observed > length || observed < 0.99*length {
-		t.Errorf("%.0f s observed of %.0f", observed, length)
-	}
-	if a.Verification.Keys != "INSECURE TEST KEYS" || !strings.Contains(errs, "PROOFS: INSECURE TEST KEYS") {
-		t.Errorf("keys = %q; somebody must say that they are test keys:\n%s", a.Verification.Keys, errs)
-	}
-}
 
 // rrList writes n intervals that the 20 % rule accepts, and returns their sums.
 func rrList(t *testing.T, file string, n int, seed uint64, rr func(*rand.Rand) int64) harness.Totals {

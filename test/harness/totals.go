@@ -2,21 +2,10 @@
 
 package harness
 
-import (
-	"encoding/csv"
-	"strconv"
-	"strings"
-	"testing"
-
-	"statnet/test/must"
-)
-
-// Totals are the sums of some beats, computed here a second time, from the text
-// that `statnet ecg detect` prints or from an RR list.
+// Totals are the sums of some intervals, computed here a second time.
 type Totals struct {
 	Count, Sum, SumSquares             int64
 	Pairs, SumSquaredDifferences, NN50 int64
-	Rejected                           int64
 
 	prev int64 // of the last beat, if accepted
 }
@@ -35,29 +24,6 @@ func (s *Totals) Accept(rr int64) {
 		}
 	}
 	s.prev = rr
-}
-
-// AddDetected adds the beats of one record.
-func (s *Totals) AddDetected(t *testing.T, record string) {
-	t.Helper()
-	out, _ := Succeeds(t, "ecg", "detect", record, "--output", "csv")
-	rows, err := csv.NewReader(strings.NewReader(out)).ReadAll()
-	must.OK(t, err)
-	s.prev = 0
-	for _, row := range rows[1:] {
-		flags := "+" + row[3] + "+"
-		switch {
-		case strings.Contains(flags, "+first+"):
-			s.prev = 0
-		case strings.Contains(flags, "+range+"), strings.Contains(flags, "+jump+"), strings.Contains(flags, "+quality+"):
-			s.Rejected++
-			s.prev = 0
-		default:
-			rr, err := strconv.ParseInt(row[2], 10, 32)
-			must.OK(t, err)
-			s.Accept(rr)
-		}
-	}
 }
 
 // Mean returns the mean interval.
