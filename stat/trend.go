@@ -2,6 +2,7 @@ package stat
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"time"
 
@@ -53,7 +54,37 @@ type PatientTrend struct {
 	AfterFile *Period  `json:"-" cbor:"after_file,omitempty"` // from the end of her imported file to the window's end
 	Redated   bool     `json:"-" cbor:"redated,omitempty"`    // a study's gateway may have given her file another date
 
+	// Overall is not in the JSON either. It is nil without data, and statnet 0.12 and earlier stored none.
+	Overall *Overall `json:"-" cbor:"overall,omitempty"`
+
 	displayed bool // see ForDisplay
+}
+
+// Overall holds the figures that [Variance] gives for one patient over the window of her trend.
+type Overall struct {
+	HeartRate   Decimal `cbor:"heart_rate,omitempty"`   // see [HeartRate]; it is not corrected for gaps
+	AllVariance Decimal `cbor:"all_variance,omitempty"` // of all intervals, ms²; absent below two, and if Uncounted
+	Uncounted   bool    `cbor:"uncounted,omitempty"`    // an epoch lacks the sums of all intervals
+}
+
+// overallOf returns the figures of some epochs, whose sum is all.
+func overallOf(epochs []Epoch, all Totals) *Overall {
+	o := &Overall{HeartRate: HeartRate(all.N, all.S1, all.REJ, all.OBS)}
+	o.Uncounted = slices.ContainsFunc(epochs, func(e Epoch) bool { return e.All.N < e.N })
+	if v := sampleVariance(all.All.N, all.All.S1, all.All.S2); !o.Uncounted && v != nil && v.Sign() >= 0 {
+		o.AllVariance = decimal(v)
+	}
+	return o
+}
+
+// MarkUncountedBefore removes the variance of all intervals if the patient has beats before t, when
+// gateways began to count those. The sums alone do not reveal that of an epoch without an accepted
+// interval, as in pure bigeminy.
+func (c *PatientTrend) MarkUncountedBefore(t time.Time) {
+	isEarlier := func(f FiveMinutes) bool { return f.Beats > 0 && f.From.Before(t) }
+	if c.Overall != nil && slices.ContainsFunc(c.FiveMinutes, isEarlier) {
+		c.Overall = &Overall{HeartRate: c.Overall.HeartRate, Uncounted: true}
+	}
 }
 
 // Pause is an interval of more than 3 s between two heartbeats.
@@ -182,6 +213,7 @@ func TrendOf(patient, gateway string, epochs []Epoch) PatientTrend {
 	}
 	c.HeartRate, c.RecordedSeconds, c.Beats, c.RejectedBeats = rateOfAll(epochs), all.OBS, all.N+all.REJ, all.REJ
 	c.setVariability(all)
+	c.Overall = overallOf(epochs, all)
 	var from, to time.Time
 	if n := len(epochs); n > 0 {
 		from, to = epochStart(epochs[0].Number), epochStart(epochs[n-1].Number+1)

@@ -58,7 +58,35 @@ func TestTrendOfFindsEpisodesAndExtremes(t *testing.T) {
 func TestATrendIsReadAsItWasWritten(t *testing.T) {
 	want := stat.TrendOf("p-0001", "gw-1", []stat.Epoch{five(101, 400, 750, true), {Number: 102}})
 	data := jsonOf(t, want)
+	want.Overall = nil // it is not in the JSON
 	var got stat.PatientTrend
 	must.OK(t, json.Unmarshal(data, &got))
 	must.Equal(t, got, want)
+}
+
+// An epoch of pure bigeminy has no accepted interval, so its sums do not show that it lacks the others.
+func TestBeatsBeforeGatewaysCountedAllIntervalsRemoveTheVariance(t *testing.T) {
+	counted := stat.Epoch{Number: 11, OBS: 2, N: 2, S1: 2000, S2: 900*900 + 1100*1100}
+	counted.All = counted.Accepted()
+	for _, tt := range []struct {
+		name        string
+		rejected    uint64
+		countedFrom int64
+		want        stat.Overall
+	}{
+		{"bigeminy before", 2, 11, stat.Overall{HeartRate: "60", Uncounted: true}},
+		{"no beat before", 0, 11, stat.Overall{HeartRate: "60", AllVariance: "20000"}},
+		{"noise since", 2, 10, stat.Overall{HeartRate: "60", AllVariance: "20000"}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			c := stat.TrendOf("p-1", "gw-1", []stat.Epoch{{Number: 10, OBS: 2, REJ: tt.rejected}, counted})
+			c.MarkUncountedBefore(time.Unix(tt.countedFrom*stat.EpochSeconds, 0))
+			must.Equal(t, *c.Overall, tt.want)
+		})
+	}
+}
+
+func TestSumsThatNoIntervalsCanHaveGiveNoVariance(t *testing.T) {
+	c := stat.TrendOf("p-1", "gw-1", []stat.Epoch{{Number: 1, OBS: 2, REJ: 2, All: stat.Moments{N: 2, S1: 2000, S2: 1}}})
+	must.Equal(t, *c.Overall, stat.Overall{HeartRate: "60"})
 }

@@ -36,11 +36,12 @@ func (q *Querier) openTrends(ctx context.Context, r *registeredQuery, rcpt *rece
 	}
 	cohorts := q.cohortsByPatient(checked.Query.Record.Window())
 	cut, ends := r.ask.cutFrom(checked.Query.Record), q.readFileEnds()
-	mayBeRedated := q.findRedated(ctx)
+	mayBeRedated, countedFrom := q.findRedated(ctx), q.allCountedFrom(checked.Query.Record)
 	all, err := packTrends(rcpt, checked, func(c *stat.PatientTrend) error {
 		q.addElsewhere(checked.Query, c)
 		q.addAdmission(checked.Query, c)
 		markFileEnd(c, ends, periodOf(checked.Query.Record))
+		c.MarkUncountedBefore(countedFrom)
 		c.Cut, c.Redated = cut, mayBeRedated(c)
 		c.Cohorts = cohorts[record.PseudonymOf(q.Cluster.Name, c.Patient)]
 		return ctx.Err()
@@ -54,6 +55,18 @@ func (q *Querier) openTrends(ctx context.Context, r *registeredQuery, rcpt *rece
 		return result, verificationError("trend of "+strings.Join(wrong, ", "), "query "+shortID(r.id), errors.New(strings.Join(checked.Warnings, "; ")))
 	}
 	return result, nil
+}
+
+// allCountedFrom returns the time from which gateways count all intervals, or the end of the query's
+// window if they do not yet.
+func (q *Querier) allCountedFrom(rec *record.Query) time.Time {
+	from := rec.To
+	q.Ledger.View(func(s *fsm.State) {
+		if s.CountsAll() {
+			from = s.AllFrom()
+		}
+	})
+	return unixTime(from)
 }
 
 // packTrends returns the trends of a receipt, sorted by patient, after amend has seen each.
