@@ -112,7 +112,7 @@ func TestAResidentGoesToHospitalAndReturns(t *testing.T) {
 	d.shows(".departed .grave", "Maria Huber.*left .*VT")
 	d.look("hospital-04-today")
 	d.press(".departed a")
-	d.shows("main", "Maria Huber.*VT.*Discharged.*Mean rate.*RR variance.*mm/mV")
+	d.shows("main", "Maria Huber.*VT.*Discharged.*Mean rate.*Variance of all intervals.*Variance without irregular beats.*mm/mV")
 	d.do("confirm the VT", chromedp.SendKeys(".pane.open textarea", note), clickAndLoad(".pane.open button[value=confirmed]"))
 	must.Lacks(t, d.text("main"), "today")
 	d.look("hospital-06-patient")

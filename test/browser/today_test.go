@@ -190,10 +190,10 @@ func TestDemo(t *testing.T) {
 	b.look("moment")
 
 	b.open("/patients/p-0005")
-	b.shows(".figures", "Mean rate.*RR variance")
+	b.shows(".figures", "Mean rate.*Variance of all intervals.*Variance without irregular beats")
 	b.printed("demo-af", 3)
 	b = b.openSaved(b.saveReport())
-	b.shows("main.sheet", "Patient p-0005.*is automatic.*RR variance")
+	b.shows("main.sheet", "Patient p-0005.*is automatic.*Variance of all intervals.*Variance without irregular beats")
 	b.look("saved-patient")
 	b.printed("saved-patient", 3)
 }

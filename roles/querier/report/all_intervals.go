@@ -37,7 +37,7 @@ var acceptedNames = strings.NewReplacer(
 )
 
 // declaredSums says what the proofs show of the sums of all intervals.
-const declaredSums = "the sums of rejected intervals are declared, within proven bounds"
+const declaredSums = "proofs limit the sums of irregular beats, but do not show that they are exact"
 
 // allFields returns the variance or standard deviation of all intervals and their RMSSD, or nil if
 // the result has no such figures.

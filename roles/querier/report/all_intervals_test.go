@@ -31,8 +31,7 @@ func TestAllIntervalsComeFirst(t *testing.T) {
 		"Without irregular beats  variance 10\u202f005 ms²",
 		"Mean heart rate          70/min",
 		"Irregular or disturbed   50.0 % of the beats",
-		"The variance of accepted intervals omits these beats. A poor signal can raise",
-		"every figure.",
+		"A poor signal can raise every figure.",
 		"Possible AF, many ectopic beats or a poor signal: check with an ECG.",
 	})
 	must.Equal(t, figuresIn(in.Page()), []string{"Variance of all intervals 50 012 ms², 1 h", "Variance without irregular beats 10 005 ms²",
@@ -94,7 +93,7 @@ func TestOnlyAProvenResultSaysWhatIsDeclared(t *testing.T) {
 			in := inputOf(t, stat.Spec{Statistic: stat.Variance, Signal: stat.RR, All: all})
 			in.Output.Verification.Proofs = proofs
 			for _, text := range []string{printedAs(t, cli.Table, in.Output), printedAs(t, cli.CSV, in.Output), document(t, in.WriteHTML)} {
-				must.ContainsIf(t, text, "rejected intervals are declared, within proven bounds", all && proofs == "full")
+				must.ContainsIf(t, text, "limit the sums of irregular beats, but do not show that they are exact", all && proofs == "full")
 			}
 		}
 	}

@@ -176,7 +176,7 @@ func proofLimits(o Output) (rows [][]string) {
 		rows = [][]string{{"PROOFS", v.Keys + ": whoever made them can forge every proof"}}
 	}
 	unproven := "that the beats come from a heart, and that none was omitted"
-	if o.AllIntervals != nil {
+	if o.AllIntervals != nil || TrendsOf(o.Result).hasOverall() {
 		unproven += "; " + declaredSums
 	}
 	return append(rows, []string{"not proven", unproven})

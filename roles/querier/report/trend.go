@@ -24,8 +24,9 @@ type Trend struct {
 	Finding TrendFinding      // see [TrendFinding.Brief]
 	HasECG  bool
 
-	omitted []omission // those that apply to some of its time
-	packed  []byte
+	meanRate stat.Decimal // see [stat.PatientTrend.MeanRate]
+	omitted  []omission   // those that apply to some of its time
+	packed   []byte
 }
 
 // PackTrend compresses a trend over a window of the given length.
@@ -50,7 +51,7 @@ func ParseTrend(packed []byte, window time.Duration) (Trend, error) {
 
 // SummariseTrend returns a Trend that has only its exported fields, and must not be unpacked or stored.
 func SummariseTrend(c stat.PatientTrend, window time.Duration) Trend {
-	out := Trend{Finding: FindingOf(c, window).Brief(), HasECG: len(c.ECG) > 0}
+	out := Trend{Finding: FindingOf(c, window).Brief(), HasECG: len(c.ECG) > 0, meanRate: c.MeanRate()}
 	for _, o := range omissions {
 		if d, _ := o.extent(c); d > 0 {
 			out.omitted = append(out.omitted, o)
