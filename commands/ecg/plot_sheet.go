@@ -123,7 +123,7 @@ func (s *sheet) String() string {
 // addTable adds the lead of a table, and then its rows of a name and a value. An empty row begins
 // the second column, which ends with the notes.
 func (s *sheet) addTable(rows cli.Rows) {
-	const leadLength, firstValue, secondName, secondValue = 130, 140, 420, 490
+	const leadLength, firstValue, secondName, secondValue = 130, 220, 480, 550
 	s.height += sheetMargin / 2
 	for _, lead := range rows.Lead {
 		for _, line := range cli.WrapWords(lead, leadLength) {

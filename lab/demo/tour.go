@@ -203,8 +203,8 @@ func (t *tour) showFalseSum(ctx context.Context, attack *trial) error {
 }
 
 // beyondTheLine matches the parts of an audited result that do not fit on its line: the figures of all
-// intervals, and the window.
-var beyondTheLine = regexp.MustCompile(`, \w+ of all intervals is [^,]+|, from .*`)
+// intervals, the cohort and the window.
+var beyondTheLine = regexp.MustCompile(`\w+ of all intervals is [^,]+, |, for cohort .*`)
 
 func (t *tour) showReceipt(ctx context.Context) error {
 	t.heading("5. Every node has stopped. The receipt yields that figure again, offline.")
