@@ -44,7 +44,7 @@ func (q *Querier) allowedQuery() failure.Allowed {
 		for _, statistic := range r.Statistics {
 			for _, signal := range r.Signals {
 				ask := Request{Spec: stat.Spec{Statistic: stat.Statistic(statistic), Signal: stat.Signal(signal)}, Purpose: r.Purpose}
-				example := failure.Allowed{Querier: q.ID, Statistic: statistic, Signal: signal, Purpose: r.Purpose}
+				example := failure.Allowed{Querier: q.ID, Statistic: statistic, Signal: signal, Purpose: r.Purpose, Flags: q.Flags}
 				switch named := patientsOf(r); {
 				case len(r.Cohorts) > 0 && ask.Spec.Statistic != stat.Trend:
 					ask.Cohort, example.Cohort = r.Cohorts[0], r.Cohorts[0]

@@ -40,7 +40,7 @@ func (q *Querier) completeWindow(ctx context.Context, ask Request) (Request, err
 	}
 	rec := new(record.Query)
 	_, _ = q.setSubject(rec, ask) // the request has got past its errors
-	if live, _ := q.gatewaysBySource(q.serverDetails(ctx), rec.Cohort); len(live) > 0 {
+	if live, _ := q.gatewaysBySource(q.serverDetails(ctx), q.membersOf(rec.Cohort)); len(live) > 0 {
 		return ask, failure.New(failure.WindowRequired{Live: live})
 	}
 	return ask, nil
@@ -63,7 +63,7 @@ func (q *Querier) FindObstacles(ctx context.Context) func(Request, config.Rule) 
 			return o
 		}
 		if rule.IsResearch() {
-			live, ofFiles := q.gatewaysBySource(details(), ask.Cohort)
+			live, ofFiles := q.gatewaysBySource(details(), q.membersOf(ask.Cohort))
 			o.IsLive, o.DividesFiles = len(live) > 0, len(ofFiles) > 0 && isHourly(ask.Spec.Statistic)
 		}
 		o.Isolated = q.countIsolated(ask.Cohort, rule.MinCohort)
@@ -85,10 +85,10 @@ func (q *Querier) countIsolated(cohort string, least int) (n int) {
 	return n
 }
 
-// gatewaysBySource returns the gateways of a cohort that have a live patch, and those that have only files,
+// gatewaysBySource returns the gateways of some patients that have a live patch, and those that have only files,
 // by their servers' details. Nothing is known of one that is offline, but research has no result without it.
-func (q *Querier) gatewaysBySource(detail map[string]string, cohort string) (live, ofFiles []string) {
-	for _, patient := range q.membersOf(cohort) {
+func (q *Querier) gatewaysBySource(detail map[string]string, patients []string) (live, ofFiles []string) {
+	for _, patient := range patients {
 		switch g, ok := q.Cluster.GatewayOf(patient); {
 		case !ok:
 		case detail[wire.LivePrefix+g.ID] != "":
@@ -105,7 +105,7 @@ func (q *Querier) wholeWindow(ctx context.Context, rec *record.Query) (w failure
 	rule, _ := q.ruleOf(rec)
 	var study record.Span
 	q.Ledger.View(func(s *fsm.State) { study = studyWindow(q.Created, q.Now(), s.ProofsFrom(), rule.Grain) })
-	live, _ := q.gatewaysBySource(q.serverDetails(ctx), rec.Cohort)
+	live, _ := q.gatewaysBySource(q.serverDetails(ctx), q.membersOf(rec.Cohort))
 	return failure.WholeWindow{From: unixTime(min(study.From, rec.From)), To: unixTime(max(study.To, rec.To)), MustBeGiven: len(live) > 0}
 }
 

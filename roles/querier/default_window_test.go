@@ -153,7 +153,7 @@ func TestAResearcherIsToldWhatTheGatewayDidAndWhatElseToQuery(t *testing.T) {
 		page := explain.Page(err)
 		must.Contains(t, page.What, tt.what)
 		must.Contains(t, page.Next, tt.next)
-		must.ContainsIf(t, nextOf(err), "query a window that has the whole recordings: ", tt.isLive)
+		must.ContainsIf(t, nextOf(err), "query a window that has the whole recordings (", tt.isLive)
 	}
 }
 

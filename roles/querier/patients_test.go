@@ -261,7 +261,7 @@ func TestResearchAdvisesNoMinimumWhileAGatewayIsAwaited(t *testing.T) {
 			code    cli.Code
 			want    string
 		}{
-			{record.DeclinedWindow, failure.Flags{"--cohort study", "--window 1h"}, cli.Refused, "whole recordings: statnet query --cohort study\n"},
+			{record.DeclinedWindow, failure.Flags{"--cohort study", "--window 1h"}, cli.Refused, "--dry-run shows how): statnet query --cohort study\n"},
 			{record.DeclinedWindow, failure.Flags{"--cohort study"}, cli.Refused, "query again from Wed 18 Nov, 12:03 on"},
 			{record.DeclinedImporting, failure.Flags{"--cohort study"}, cli.Unavailable, "counts from Wed 18 Nov, 12:03 on"},
 		} {

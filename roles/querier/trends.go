@@ -12,7 +12,6 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/receipt"
 	"statnet/chain/record"
-	"statnet/config"
 	"statnet/internal/disk"
 	"statnet/roles/node"
 	"statnet/roles/node/health"
@@ -283,7 +282,7 @@ func markFileEnd(c *stat.PatientTrend, ends node.FileEnds, window stat.Period) {
 // findRedated returns whether a study's gateway may have given a patient's file another date. Her patch's report says so. If there
 // is none, or one from during the import, only a live patch shows that the gateway is no study's.
 func (q *Querier) findRedated(ctx context.Context) func(*stat.PatientTrend) bool {
-	if q.Patches == nil || !q.beganAsResearch && !slices.ContainsFunc(q.Cluster.Policy, config.Rule.IsResearch) {
+	if q.Patches == nil || !q.hasResearchRule() {
 		return func(*stat.PatientTrend) bool { return false }
 	}
 	reports, detail := q.Patches(ctx), q.serverDetails(ctx)

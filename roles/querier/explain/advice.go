@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+	"time"
 
 	"statnet/config"
 	"statnet/roles/querier/failure"
@@ -17,6 +18,11 @@ const askOfficer = "ask a data protection officer: only a signed policy document
 // the querier a cohort.
 func suggest(a failure.Allowed) string {
 	command := fmt.Sprintf("an allowed query: statnet query --stat %s --signal %s --window 24h --purpose %s", config.Word(a.Statistic), a.Signal, a.Purpose)
+	for _, flag := range a.Flags {
+		if name := nameOf(flag); name == "--config" || name == "--data-dir" {
+			command += " " + flag
+		}
+	}
 	switch {
 	case a.Repeats != nil:
 		return otherPatients + orOpen(a.Repeats)
@@ -28,6 +34,50 @@ func suggest(a failure.Allowed) string {
 		return command + " --patient " + a.Patient
 	}
 	return "ask an operator to run: statnet policy grant " + a.Querier + " --cohort COHORT"
+}
+
+// auditedCommand ends an advice with a command whose result would be audited, and warns of that.
+func auditedCommand(flags failure.Flags) string {
+	return " (a result restricts later ones about these patients for good, and --dry-run shows how): " + queryCommand(flags)
+}
+
+// describeFiles says why a study's recordings are not at their true time, and where they are.
+func describeFiles(from, to time.Time) string {
+	return "a study moves a file that is old or has no date, and these recordings lie in the period " + formatSpan(from, to)
+}
+
+// withAlternative replaces the terminal's advice by the command that has a result, or says that none has.
+func (w wording) withAlternative(f *failure.Error) wording {
+	a := f.Alternative
+	if a == nil {
+		return w
+	}
+	flags, advice, hasFiles := a.Flags, "query", !a.Files.From.IsZero()
+	if a.Patients != nil {
+		flags = append(without(flags, "--cohort"), "--patient "+strings.Join(a.Patients, ","))
+		advice += " " + report.CountPatients(len(a.Patients)) + " of yours by name"
+	}
+	if hasFiles {
+		w.terminal.Cause += "; " + describeFiles(a.Files.From, a.Files.To)
+		flags = append(withoutWindow(flags), failure.WindowFlags(a.Files.From, a.Files.To)...)
+		advice += " at that time"
+	}
+	if a.DropsMinimum {
+		flags, advice = without(flags, "--min-cohort"), advice+", without --min-cohort"
+	}
+	switch _, isIsolating := f.Kind.(failure.TooFewOthers); {
+	case a.IsDryRun:
+		w.terminal.Next = advice + ": " + queryCommand(flags, "--dry-run")
+	case a.IsAudited:
+		w.terminal.Next = advice + auditedCommand(flags)
+	case a.IsAllowed:
+		w.terminal.Next = advice + ": " + queryCommand(flags)
+	case hasFiles:
+		w.terminal.Next = "the same query of all that time would be refused too; --dry-run with those times as --from and --to says why"
+	case isIsolating:
+		w.terminal.Next = "your rules allow no query by name of this statistic and window either; query a cohort with more patients of other doctors, or " + askForPermission
+	}
+	return w
 }
 
 // adviseGrant returns advice with the command by which an operator can have the policy allow a query.

@@ -64,7 +64,7 @@ func tooFewCounted(k failure.TooFewCounted) wording {
 	case !k.Ready.IsZero():
 		next = "a member has joined after the end of this window; query again from " + report.FormatDayTime(k.Ready) + " on"
 	case k.Patients < policyMinimum && k.IsForecast && hasWindow(k.Flags):
-		next += fmt.Sprintf("leave out the window, because the policy's minimum of %d rules out a smaller --min-cohort: %s", policyMinimum, queryCommand(withoutWindow(k.Flags)))
+		next += fmt.Sprintf("leave out the window, because the policy's minimum of %d rules out a smaller --min-cohort", policyMinimum) + auditedCommand(withoutWindow(k.Flags))
 	case k.Patients < policyMinimum:
 		next += fmt.Sprintf("no query of this cohort can have a result, because the policy's minimum of %d rules out a smaller --min-cohort", policyMinimum)
 	case k.Cell != nil:
@@ -135,9 +135,9 @@ const hoursDivide = "A result for research needs every file whole, and hours wou
 // wholeQuery returns the advice, for the terminal and the dashboard, to query the whole recordings up to a time.
 func wholeQuery(k failure.NoResult, to time.Time) (typed, clicked string) {
 	if !k.Whole.MustBeGiven {
-		return "leave out the window, to get the whole recordings: " + queryCommand(withoutWindow(k.Flags)), "query the whole recordings"
+		return "leave out the window, to get the whole recordings" + auditedCommand(withoutWindow(k.Flags)), "query the whole recordings"
 	}
-	return "query a window that has the whole recordings: " + queryCommand(slices.Concat(withoutWindow(k.Flags), failure.WindowFlags(k.Whole.From, to))),
+	return "query a window that has the whole recordings" + auditedCommand(slices.Concat(withoutWindow(k.Flags), failure.WindowFlags(k.Whole.From, to))),
 		fmt.Sprintf("enter the period from %s to %s", report.FormatDayTime(k.Whole.From), report.FormatDayTime(to))
 }
 
@@ -155,6 +155,9 @@ func (w wording) advisingOnShortWindow(k failure.NoResult) wording {
 		return w.advising(fmt.Sprintf("this is the window of %s, and without proofs a cohort that shares patients with it can have no other; %s", k.Repeats.Whose, otherPatients))
 	case !isWhole:
 		w.terminal.Next, w.page.Next = wholeQuery(k, k.Whole.To)
+		if !k.Whole.MustBeGiven {
+			w.terminal.Cause += "; " + describeFiles(k.Whole.From, k.Whole.To)
+		}
 		return w
 	}
 	const ownDates = "a recording has kept a date outside the study's window, so ask its hospital for the dates, and "

@@ -18,6 +18,7 @@ type Allowed struct {
 	Querier                    string
 	Statistic, Signal, Purpose string
 	Cohort, Patient            string
+	Flags                      Flags // of the refused query
 
 	Repeats *UsedUp // the result that the refused query would repeat; may be nil
 }
@@ -105,6 +106,12 @@ type PolicyRefusal struct {
 type TooFewOthers struct {
 	refused
 	Refusal
+}
+
+// Isolates reports whether the unnamed patients are the cause, rather than too few recordings.
+func (k TooFewOthers) Isolates() bool {
+	_, advice := k.CauseAndAdvice()
+	return advice != ""
 }
 
 // StaysRefused is a query that the policy forbids because of its patients' stays.
