@@ -39,5 +39,5 @@ func TestADryRunPrintsWhatItWouldUseUp(t *testing.T) {
 func TestTheTypedFlagsMakeTheSameCommand(t *testing.T) {
 	cmd := Command()
 	must.OK(t, cmd.ParseFlags([]string{"--cohort", "af", "--stat", "patients", "--dry-run", "--reverify", "--with-key=false", "--report", "my study.csv", "--timeout", "5m"}))
-	must.Equal(t, strings.Join(typedFlags(cmd.Flags()), " "), "--stat patients --cohort af --report 'my study.csv' --reverify --timeout 5m --with-key=false")
+	must.Equal(t, strings.Join(typedFlags(cmd.Flags(), "dry-run"), " "), "--stat patients --cohort af --report 'my study.csv' --reverify --timeout 5m --with-key=false")
 }

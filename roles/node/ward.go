@@ -89,17 +89,29 @@ func (w Ward) Queriers() (here []*config.Node, elsewhere []string) {
 
 // AsQuerier returns at least one remedy for a command line that needs a querier: the line with the folder of each
 // querier that is here, and the computer of each other one.
-func (w Ward) AsQuerier(command string) (remedies []string) {
+func (w Ward) AsQuerier(command string) []string {
+	return w.AsQuerierFunc(func(string) string { return command })
+}
+
+// AsQuerierFunc is [Ward.AsQuerier] with a command line for each querier, which is "" if she may not run it.
+func (w Ward) AsQuerierFunc(commandOf func(id string) string) (remedies []string) {
 	here, elsewhere := w.Queriers()
 	sudo := nodeconfig.Sudo(w.Dir)
 	for _, n := range here {
-		remedies = append(remedies, sudo+command+" --config "+cli.QuotePath(nodeconfig.ShortPath(n.File)))
+		if command := commandOf(n.ID); command != "" {
+			remedies = append(remedies, sudo+command+" --config "+cli.QuotePath(nodeconfig.ShortPath(n.File)))
+		}
 	}
 	for _, id := range elsewhere {
-		remedies = append(remedies, "run it on "+id+"'s computer")
+		if commandOf(id) != "" {
+			remedies = append(remedies, "run it on "+id+"'s computer")
+		}
 	}
-	if len(remedies) == 0 {
+	switch {
+	case len(here)+len(elsewhere) == 0:
 		return []string{"the ward has no querier; add one with " + sudo + "statnet token create --role querier --id dr-a"}
+	case len(remedies) == 0:
+		return []string{"the policy lets no querier run this query; " + sudo + "statnet policy grant gives the right to admitted patients"}
 	}
 	return remedies
 }
