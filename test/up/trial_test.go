@@ -77,7 +77,7 @@ func typeIn(t *testing.T, dir, line string, code int) (stdout, stderr string) {
 // checkQueryWithoutConfig types one query in the ward's folder while the trial becomes a real ward, and
 // follows the remedy of each refusal.
 func (w *homeWard) checkQueryWithoutConfig(t *testing.T) {
-	const query = "statnet query --output json --stat variance --window 1h"
+	const query = "statnet query --stat variance --output json --window 1h"
 	remedy := func(line string, code int) string {
 		t.Helper()
 		_, errs := typeIn(t, w.home, line, code)
@@ -90,12 +90,13 @@ func (w *homeWard) checkQueryWithoutConfig(t *testing.T) {
 
 	const asDoctor = query + " --config cluster/dr-a/node.yaml"
 	must.Equal(t, remedy("env STATNET_CONFIG=operator/node.yaml "+query, 2), asDoctor)
-	must.Equal(t, remedy(query+" --config operator/node.yaml", 2), "statnet config show operator/node.yaml --origin")
+	must.Equal(t, remedy(query+" --config operator/node.yaml", 2), asDoctor)
 
 	w.enrol("gw-3", []string{"--patients", "p-0009"})
 	w.operate("roster", "approve", "gw-3", "--yes", "--officer-key", filepath.Join(w.Dir, "officers", "dpo-1.key"))
-	must.Equal(t, remedy(query, 2), asDoctor)
-	typeIn(t, w.home, asDoctor+" --patient p-0001", 0)
+	byName := remedy(query, 2) // she may not name the new patient
+	must.Equal(t, byName, query+" --patient p-0001,p-0002,p-0003,p-0004 --config cluster/dr-a/node.yaml")
+	typeIn(t, w.home, byName, 0)
 
 	token := w.operate("token", "create", "--role", "querier", "--id", "dr-a")
 	harness.Succeeds(t, "enroll", token, "--dir", filepath.Join(t.TempDir(), "dr-a"))
