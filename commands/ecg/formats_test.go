@@ -145,7 +145,7 @@ func TestIntervals(t *testing.T) {
 func TestHRVSaysWhatWasLeftOut(t *testing.T) {
 	for share, warns := range map[float64]bool{0.1: false, 0.25: true} {
 		r := hrvResult{Record: "x", From: "detect", Beats: "clean", Limits: "none", Rejected: &share, Counts: beatCounts{Detected: 9}, Screening: screen.Counts{Windows: 4, Irregular: 1, Tachycardia: 2, Bradycardia: 3, Pauses: 5}}
-		must.ContainsIf(t, fmt.Sprint(r.terminalRows(nil).Cells), fmt.Sprintf("rejects %.0f %% of the intervals", 100*share), warns)
+		must.ContainsIf(t, fmt.Sprint(r.terminalRows(nil).Cells), fmt.Sprintf("filter rejects %.0f %%", 100*share), warns)
 		must.Equal(t, r.terminalRows(nil).Notes, []string{disclaimer})
 		rows := r.exactRows()
 		for _, want := range [][]string{

@@ -24,7 +24,6 @@ func TestATrendHasTheVarianceOnlySinceGatewaysCountAllIntervals(t *testing.T) {
 		want       stat.Overall
 	}{
 		{"counted from the start", 8, false, stat.Overall{HeartRate: "75", AllVariance: "90452.261307"}},
-		{"not yet counted", 7, false, stat.Overall{HeartRate: "75", Uncounted: true}},
 		{"counted after that epoch", 7, true, stat.Overall{HeartRate: "75", Uncounted: true}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -43,4 +42,12 @@ func TestATrendHasTheVarianceOnlySinceGatewaysCountAllIntervals(t *testing.T) {
 			must.Equal(t, report.TrendsOf(a.Result)[0].Summary.Overall, &tt.want)
 		})
 	}
+}
+
+func TestOlderProofKeysCountAllIntervalsInNoPartOfAWindow(t *testing.T) {
+	l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true, ProofSystem: record.ProofRhythm})
+	l.Cut(20)
+	w, q := fakeClusterOf(t, l)
+	w.CatchUp(t, q.Ledger)
+	must.Equal(t, q.allCountedFrom(&record.Query{From: 300, To: 900}).Unix(), 900)
 }
