@@ -12,8 +12,8 @@ func TestHRVShowsAllIntervalsInEveryFormat(t *testing.T) {
 	for format, texts := range map[string][]string{
 		"table": {"RMSSD of all intervals            700.0 ms\nVariance of all intervals         123115.6 ms²\nVariance without irregular beats  ",
 			"except in the rows"},
-		"csv":   {"\nvariance of all intervals,123115.577889", "\nRMSSD of all intervals,700.0"},
-		"json":  {`"all_intervals"`},
+		"csv":  {"\nvariance of all intervals,123115.577889", "\nRMSSD of all intervals,700.0"},
+		"json": {`"all_intervals"`},
 	} {
 		for _, text := range texts {
 			must.Contains(t, mustRun(t, "hrv", path, "--output", format), text)
