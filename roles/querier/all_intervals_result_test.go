@@ -116,7 +116,7 @@ func TestAnAuditorCatchesFalseFiguresOfAllIntervals(t *testing.T) {
 	honest := receiptOfVariance(t, w, q, true)
 	lines, err := signAndAudit(t, q, honest)
 	must.OK(t, err)
-	must.Contains(t, lines, ", variance of all intervals is ")
+	must.Contains(t, lines, "result: variance of all intervals is ")
 	for pattern, forgery := range map[string]string{
 		`"variance": [0-9.]+`:       `"variance": 65452`,
 		`"rmssd": [0-9.]+`:          `"rmssd": 1`,

@@ -134,7 +134,7 @@ func TestAnAuditorCountsThePatientsInPureBigeminy(t *testing.T) {
 	honest := receiptOfVariance(t, w, q, true)
 	lines, err := signAndAudit(t, q, honest)
 	must.OK(t, err)
-	must.Contains(t, lines, ", variance of all intervals is ")
+	must.Contains(t, lines, "result: variance of all intervals is ")
 
 	forged := *honest
 	forged.Result = bytes.Replace(honest.Result, []byte("\n  \"patients\": 4"), []byte("\n  \"patients\": 2"), 1)

@@ -53,7 +53,7 @@ func TestDemoTour(t *testing.T) {
 		`   dr-a\$ statnet ledger verify r\.tar`,
 		`   ok  proofs: [1-9]\d* of key, answers and shares verified again`,
 		`   ok  epochs: all [1-9]\d* proofs verified again`,
-		`   ok  result: variance of rr is [\d.]+ ms2, PARTIAL, for cohort \S+`,
+		`   ok  result: variance without irregular beats is [\d.]+ ms2, PARTIAL`,
 		``, `Next.*: statnet up --synthetic --dir ward`,
 	}
 	out, errs := harness.Succeeds(t, "demo")

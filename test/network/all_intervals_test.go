@@ -67,8 +67,7 @@ func compareRecords(t *testing.T, records map[string]string) {
 
 		audit, _, err := wardtest.Type(t.Context(), ledger.Command(), n.On("dr-a", "verify", receipt)...)
 		must.OK(t, err)
-		must.Contains(t, audit, "ok  result: variance of rr is ")
-		must.Contains(t, audit, fmt.Sprint("variance of all intervals is ", want.Variance))
+		must.Contains(t, audit, fmt.Sprint("ok  result: variance of all intervals is ", want.Variance), ", variance without irregular beats is ")
 		t.Logf("%s: %+v\n%s", filepath.Base(record), want, audit)
 	}
 }

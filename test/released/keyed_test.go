@@ -45,7 +45,7 @@ func TestReceiptsWithKeysStayVerifiable(t *testing.T) {
 			"ok  result: variance of rr is 2332.544984 ms2, for cohort all, "}},
 		{keyedCluster, "receipt-course.tar", "dr-a", "rr_rmssd", []string{fourEpochs, trend}},
 		{provenStudy, "receipt-variance.tar", "dr-a", "sum_of_squared_differences", []string{sumProofs, fourEpochs,
-			"ok  result: variance of rr is 8747.076137 ms2, variance of all intervals is 16534.344067 ms2, " +
+			"ok  result: variance of all intervals is 16534.344067 ms2, variance without irregular beats is 8747.076137 ms2, " +
 				"RMSSD of all intervals is 182.543096 ms, for 2 patients (p-0002, p-0003), "}},
 		{provenStudy, "receipt-patients.tar", "res", "sd", []string{sumProofs, "ok  epochs: all 20 proofs verified again",
 			"ok  result: patients of rr has the figures of 10 patients in result.json, for cohort all, "}},

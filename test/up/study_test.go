@@ -98,7 +98,7 @@ func runStudy(b *testing.B, w *homeWard, file string, patients int, accepted int
 		"--policy", filepath.Join(w.home, "policy.txt"), "--keys", filepath.Join(w.Dir, "dr-a", "proofs"))
 	finish("the audit has ended")
 	fmt.Printf("%s beats; the receipt has %d kB\n%s", result.Beats, len(testkit.Read(b, receipt))/1000, out)
-	must.Contains(b, out, fmt.Sprintf("ok  result: variance of rr is %s ms2, ", result.Value), ", for cohort study")
+	must.Contains(b, out, "ok  result: ", fmt.Sprintf("variance without irregular beats is %s ms2, ", result.Value), ", for cohort study")
 	if got, want := auditedEpochs(b, out), patients*int(studyRecording/harness.Epoch); got < want {
 		b.Errorf("the audit has verified %d epochs, want at least %d", got, want)
 	}
