@@ -183,9 +183,10 @@ func (p *party) wholeResult(query string) (got harness.Answer) {
 	return got
 }
 
-var rowPattern = regexp.MustCompile(`(?m)^(p-\d+) +(\d+)/min +([\d ]+) ms²$`)
+var rowPattern = regexp.MustCompile(`(?m)^(p-\d+) +(\d+)/min +([\d\x{202f}]+) ms²$`)
 
-// checkRows compares each patient's heart rate and variance in a printed trend with those of her file.
+// checkRows compares each patient's heart rate and variance in a printed trend with those of her file. A query
+// divides the beats by the observed time, and `ecg hrv` by the intervals, so a rate can round the other way.
 func checkRows(t *testing.T, trend string, want map[string]fileFigures) {
 	rows := rowPattern.FindAllStringSubmatch(trend, -1)
 	if len(rows) != len(want) {
@@ -193,9 +194,9 @@ func checkRows(t *testing.T, trend string, want map[string]fileFigures) {
 	}
 	for _, row := range rows {
 		rate, _ := strconv.ParseFloat(row[2], 64)
-		variance, _ := strconv.ParseFloat(strings.ReplaceAll(row[3], " ", ""), 64)
+		variance, _ := strconv.ParseFloat(strings.ReplaceAll(row[3], "\u202f", ""), 64)
 		file := want[row[1]]
-		if math.Abs(rate-file.Statistics.MeanRate) >= 1 || variance != math.Round(file.All["variance"]) {
+		if math.Abs(rate-file.Statistics.MeanRate) > 0.6 || variance != math.Round(file.All["variance"]) {
 			t.Errorf("the trend has %q, and the file %.2f/min and %.1f ms²", row[0], file.Statistics.MeanRate, file.All["variance"])
 		}
 	}
