@@ -39,6 +39,7 @@ func TestEveryFrozenReceiptHasItsExitCode(t *testing.T) {
 		researchArchive:     {"f6203558"},
 		"released-d79b8f2c": {"dc94ed84", "receipt-answer16.tar", "receipt-answer4.tar", "receipt-course.tar"},
 		studyArchive:        {"7cfb1208", "receipt-course.tar", "receipt-patients.tar", "receipt-variance.tar"},
+		datedArchive:        {"022767d1", "receipt-patients.tar", "receipt-trend.tar", "receipt-variance.tar"},
 	}
 	total := 0
 	for _, archive := range match(t, "../../testdata", "released-*.tar.gz") {
@@ -59,7 +60,7 @@ func TestEveryFrozenReceiptHasItsExitCode(t *testing.T) {
 		}))
 		must.Equal(t, got, confirmed[name])
 	}
-	must.Equal(t, total >= 49, true)
+	must.Equal(t, total >= 56, true)
 
 	for _, file := range match(t, "../../chain/receipt/testdata/older", "*.tar") {
 		dir, data := t.TempDir(), testkit.Read(t, file)
@@ -111,12 +112,13 @@ func TestAReleasedTrendGetsItsProofs(t *testing.T) {
 // TestNoReleasedTrendFailsItsAudit also requires the confirmation of those whose events today's code finds, too.
 func TestNoReleasedTrendFailsItsAudit(t *testing.T) {
 	level.SkipIfQuick(t)
-	confirmed := []string{provenWard, homeWard, watchedWard, deskWard, researchCluster, keyedCluster, provenStudy, upgradedWard}
+	confirmed := []string{provenWard, homeWard, watchedWard, deskWard, researchCluster, keyedCluster, provenStudy, upgradedWard,
+		datedStudy, foundedWard}
 	for _, release := range slices.Concat(withProtocol5[:1], withProtocol6, confirmed) {
 		t.Run(release, func(t *testing.T) {
 			dir, trends := unpack(t, release), 0
 			var flags []string
-			if slices.Contains([]string{researchCluster, keyedCluster, provenStudy}, release) {
+			if slices.Contains([]string{researchCluster, keyedCluster, provenStudy, datedStudy}, release) {
 				flags = []string{"--keys", filepath.Join(dir, "proofs")}
 			}
 			for _, file := range match(t, dir, "dr-a/data/queries/*/receipt.tar") {

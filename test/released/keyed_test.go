@@ -25,15 +25,15 @@ import (
 // keyedPatients are the patients of [keyedCluster] with commitments. Each has two.
 var keyedPatients = []string{"p-0001", "p-0002", "p-0003", "p-0004", "p-0005"}
 
-// TestReceiptsWithKeysStayVerifiable audits the receipts of d79b8f2c and 2e14dd07 offline. Those of a
-// release together have a proof of each circuit, because a gateway proves an answer about five or more
-// patients with answer16. Missing proofs or an unknown key would not fail the audit, so the test
-// requires its lines.
+// TestReceiptsWithKeysStayVerifiable audits the receipts of d79b8f2c, 2e14dd07 and d3eeadf2 offline.
+// Those of a release together have a proof of each circuit, because a gateway proves an answer about
+// five or more patients with answer16. Missing proofs or an unknown key would not fail the audit, so
+// the test requires its lines.
 func TestReceiptsWithKeysStayVerifiable(t *testing.T) {
 	const sumProofs = "ok  proofs: 3 of key, answers and shares verified again"
 	const fourEpochs = "ok  epochs: all 4 proofs verified again"
 	const trend = "ok  result: trend of rr has the figures in result.json, for 2 patients (p-0001, p-0002), "
-	dirs := map[string]string{keyedCluster: unpack(t, keyedCluster), provenStudy: unpack(t, provenStudy)}
+	dirs := map[string]string{keyedCluster: unpack(t, keyedCluster), provenStudy: unpack(t, provenStudy), datedStudy: unpack(t, datedStudy)}
 	for _, tt := range []struct {
 		release, file, querier string
 		figure                 string // a member of result.json
@@ -50,9 +50,16 @@ func TestReceiptsWithKeysStayVerifiable(t *testing.T) {
 		{provenStudy, "receipt-patients.tar", "res", "sd", []string{sumProofs, "ok  epochs: all 20 proofs verified again",
 			"ok  result: patients of rr has the figures of 10 patients in result.json, for cohort all, "}},
 		{provenStudy, "receipt-course.tar", "dr-a", "rr_rmssd", []string{fourEpochs, trend}},
+		{datedStudy, "receipt-variance.tar", "dr-a", "sum_of_squared_differences", []string{sumProofs, fourEpochs,
+			"ok  result: variance of rr is 2411.724608 ms2, variance of all intervals is 7382.461673 ms2, " +
+				"RMSSD of all intervals is 129.974774 ms, for 2 patients (p-0001, p-0003), "}},
+		{datedStudy, "receipt-patients.tar", "res", "sd", []string{sumProofs, "ok  epochs: all 20 proofs verified again",
+			"ok  result: patients of rr has the figures of 10 patients in result.json, for cohort all, "}},
+		{datedStudy, "receipt-trend.tar", "dr-a", "rr_variance", []string{fourEpochs,
+			"ok  result: trend of rr has the figures in result.json, for 2 patients (p-0001, p-0003), "}},
 	} {
 		t.Run(tt.release+"/"+tt.file, func(t *testing.T) {
-			if tt.file != "receipt-variance.tar" {
+			if tt.release != datedStudy || tt.file != "receipt-variance.tar" {
 				level.SkipIfQuick(t)
 			}
 			dir := dirs[tt.release]
@@ -119,7 +126,7 @@ func checkChains(t *testing.T, dir string) {
 
 func TestAGatewayRemembersItsProofKeys(t *testing.T) {
 	level.SkipIfQuick(t)
-	for _, release := range []string{keyedCluster, provenStudy} {
+	for _, release := range []string{keyedCluster, provenStudy, datedStudy} {
 		dir := unpack(t, release)
 		got, err := openStore(t, dir).ProofKeys()
 		must.OK(t, err)

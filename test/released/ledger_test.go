@@ -1,6 +1,7 @@
 package released
 
 import (
+	"bytes"
 	"context"
 	"crypto/ed25519"
 	"encoding/json"
@@ -115,7 +116,7 @@ func readAgain(t *testing.T, dir string, v *consensus.Node, want answer) (patien
 			delete(fields, "fhir")
 			delete(fields["page"].(map[string]any), "Finding")
 		}
-		if want.PerPatient != nil {
+		if want.PerPatient != nil && !bytes.Contains(shown, []byte("95 % CI")) { // 0.11 stored no intervals
 			checkAddedIntervals(t, got, shown)
 			fields := stored.(map[string]any)
 			delete(fields, "csv")
@@ -228,7 +229,7 @@ func openVerifier(t *testing.T, dir string) *consensus.Node {
 }
 
 // afterReleases is later than every record in the archives.
-var afterReleases = time.Date(2027, 1, 5, 15, 0, 0, 0, time.UTC)
+var afterReleases = time.Date(2027, 1, 9, 17, 0, 0, 0, time.UTC)
 
 func verifierConfig(t *testing.T, dir string) consensus.Config {
 	t.Helper()
