@@ -6,7 +6,7 @@ type Commits uint32
 
 // The values of [Commits]. They cross the wire, so they must not change.
 const (
-	CommitsUnknown Commits = iota // the gateway runs statnet 0.11 or earlier
+	CommitsUnknown Commits = iota // it has reported nothing
 	CommitsPending                // it is starting, proving an epoch, or waiting for a BATCH
 	CommitsDecided                // it has nothing to sign, and awaits no decision that it can get
 )

@@ -153,7 +153,7 @@ func newClientConn(cfg DialerConfig, path, address string, dial DialFunc) (*grpc
 	conn, err := grpc.NewClient(targetOf(address),
 		grpc.WithTransportCredentials(loggedCredentials{creds, cfg.Log.With("peer", path)}),
 		grpc.WithContextDialer(dial),
-		grpc.WithUserAgent(fmt.Sprintf("%s%d %s", protocolAgent, cfg.LedgerProtocol, witnessAgent)),
+		grpc.WithUserAgent(fmt.Sprintf("%s%d", protocolAgent, cfg.LedgerProtocol)),
 		grpc.WithDefaultServiceConfig(serviceConfig()),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 200 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 5 * time.Second},

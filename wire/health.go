@@ -60,6 +60,6 @@ func (h *healthService) servingStatus(ctx context.Context) healthpb.HealthCheckR
 	return healthpb.HealthCheckResponse_SERVING
 }
 
-// healthy is NodeStatus.Health of a node without a problem. statnet 0.11 matches it, so it
+// healthy is NodeStatus.Health of a node without a problem. statnet 0.12 matches it, so it
 // must not change.
 const healthy = "ok"

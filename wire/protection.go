@@ -17,7 +17,7 @@ type ProtectionState string
 
 // The values of [ProtectionState]. They cross the wire, so they must not change.
 const (
-	ProtectionUnknown  ProtectionState = ""          // the gateway or its server runs statnet 0.11 or earlier
+	ProtectionUnknown  ProtectionState = ""          // no server has a report of it
 	ProtectionOff      ProtectionState = "off"       // its node.yaml has deposits: false
 	ProtectionNeedless ProtectionState = "needless"  // it has no real recordings
 	ProtectionNoIssuer ProtectionState = "no-issuer" // its node.yaml names none

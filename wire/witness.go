@@ -11,15 +11,14 @@ import (
 // A gateway tells the verifiers of a shared computer its time and its newest checkpoint, so that they notice a wrong
 // clock or an old copy of their disk. Both travel as headers.
 const (
-	witnessAgent      = "statnet-witness/1" // in the user agent; without it, a verifier of 0.11 takes the clock for right
-	witnessTimeHeader = "statnet-time"      // Unix milliseconds
+	witnessTimeHeader = "statnet-time" // Unix milliseconds
 	witnessNoteHeader = "statnet-checkpoint-bin"
 
 	maxWitnessNote = maxHeaders / 2
 )
 
 // The beginnings of the health of a verifier that holds, which means that it takes no part in advancing the ledger.
-// The status command of 0.11 chooses its advice by them, so they must not change.
+// The status command of 0.12 chooses its advice by them, so they must not change.
 const (
 	HealthClockJumped = "holds, because its clock has jumped"
 	HealthOldCopy     = "holds, because its ledger is an old copy"

@@ -31,9 +31,6 @@ const (
 	meetEvery   = 60                     // heartbeats between two rounds while all is well
 )
 
-// ErrOldPeer reports a verifier of 0.11, beside which no other can have returned.
-var ErrOldPeer = errors.New("the verifier does not know of returns")
-
 var keyIncarnations = []byte("incarnations") // in raft.db
 
 // announcement is a verifier's signed statement that an incarnation has begun. No other verifier
@@ -266,7 +263,7 @@ func (n *Node) confirmDisk(ctx context.Context) {
 	var silent []string
 	for r := range n.meet(ctx, others) {
 		isInformed := r.err == nil && r.Stage != stageAsk && r.Own >= n.incarnations.Load().of(r.id)
-		if isInformed || errors.Is(r.err, ErrOldPeer) {
+		if isInformed {
 			need -= min(need, 1)
 		} else {
 			silent = append(silent, r.id)

@@ -30,7 +30,7 @@ type Pace struct {
 	Left    int64     `json:"left_seconds,omitempty"` // estimated seconds until it has caught up; 0 if unknown
 }
 
-// PacePrefix begins the status keys of gateways that are catching up. statnet 0.11 matches it.
+// PacePrefix begins the status keys of gateways that are catching up. statnet 0.12 matches it.
 const PacePrefix = "catching_up "
 
 const (

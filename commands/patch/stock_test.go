@@ -46,7 +46,7 @@ func TestAStockPatchKeepsItsDevice(t *testing.T) {
 		free     = health.PatchState{Patient: "strap-7", Patch: "strap-7", Number: 7, State: "waiting: the policy"}
 		worn     = health.PatchState{Patient: "p-1", Patch: "strap-7", Number: 7, State: "connected"}
 		withheld = health.PatchState{Patient: "p-1", State: health.NoPatchState, Withheld: "the gateway has not caught up"}
-		lacking  = health.PatchState{Patient: "p-1", State: health.NoPatchState, Withheld: "strap 8 is not in this gateway's stock"} // as 0.11 sends it
+		lacking  = health.PatchState{Patient: "p-1", State: health.NoPatchState, Withheld: "strap 8 is not in this gateway's stock"} // as 0.12 sends it
 		patient  = health.PatchState{Patient: "strap-7", Patch: "patch-1", State: "connected"}
 	)
 	for name, tt := range map[string]struct {

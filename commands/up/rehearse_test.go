@@ -332,8 +332,5 @@ func TestLostProofKeysFailARehearsalButNoRestore(t *testing.T) {
 		known, isKnown := errors.AsType[*cli.Error](r.reportComputer(&console{out: io.Discard}))
 		must.Equal(d, isKnown, true)
 		must.HasSuffix(d, known.Next, "sudo statnet ceremony run keys-after-01000000")
-
-		must.OK(d, r.checkKeysOffered(nil))
-		must.Equal(d, cli.CodeOf(r.checkKeysOffered([]string{"gateway/gw-1"})), cli.Unavailable)
 	})
 }

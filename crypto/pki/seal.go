@@ -21,7 +21,7 @@ func Seal(to ed25519.PublicKey, data []byte) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("seal: %w", err)
 	}
-	owner, err := agessh.NewEd25519Recipient(key) //nolint:staticcheck // deprecated as not post-quantum, but servers of 0.11 open no other seal
+	owner, err := agessh.NewEd25519Recipient(key) //nolint:staticcheck // deprecated as not post-quantum, but servers of 0.12 open no other seal
 	if err != nil {
 		return nil, fmt.Errorf("seal: %w", err)
 	}

@@ -55,7 +55,7 @@ func (g *Gateway) checkSplit(q *fsm.Query, m member, figures [32]byte) error {
 	isOutside := func(p record.Pseudonym) bool { return !slices.Contains(q.Patients, p) }
 	_, results := g.auditedAbout(m)
 	for _, earlier := range results {
-		if disclosure.IsResearch(&earlier) && g.isOfLastRelease(&earlier, m, figures) && slices.ContainsFunc(earlier.IncludedPatients(), isOutside) {
+		if disclosure.IsResearch(&earlier) && g.isOfOlderRelease(&earlier, m, figures) && slices.ContainsFunc(earlier.IncludedPatients(), isOutside) {
 			return decline(record.DeclinedPolicy, "statnet 0.11 answered query %x, whose patients may therefore give no cover: "+
 				"query a cohort that has all of them, or none", earlier.ID[:8])
 		}
@@ -63,9 +63,9 @@ func (g *Gateway) checkSplit(q *fsm.Query, m member, figures [32]byte) error {
 	return nil
 }
 
-// isOfLastRelease reports whether 0.11 has answered for a patient's stored recording. It stored the digest of her figures
+// isOfOlderRelease reports whether 0.11 has answered for a patient's stored recording. It stored the digest of her figures
 // for the statistic patients, and none for a pooled one. A deletion takes the digests too, but leaves the answers.
-func (g *Gateway) isOfLastRelease(result *fsm.Query, m member, figures [32]byte) bool {
+func (g *Gateway) isOfOlderRelease(result *fsm.Query, m member, figures [32]byte) bool {
 	stored, err := g.Store.Counted(m.id, result.ID)
 	_, isAnswered, errAnswer := g.Store.Answer(result.ID)
 	absent, errAbsent := g.Store.Absent(m.id)
@@ -111,7 +111,7 @@ func (g *Gateway) checkPooledFiles(p *plan, all []contribution) error {
 func (g *Gateway) hasFileOf(result *fsm.Query, m member) bool {
 	stored, err := g.Store.Counted(m.id, result.ID)
 	digest, errDigest := g.fileDigest(result, m)
-	return err == nil && errDigest == nil && stored == digest || g.isOfLastRelease(result, m, [32]byte{})
+	return err == nil && errDigest == nil && stored == digest || g.isOfOlderRelease(result, m, [32]byte{})
 }
 
 // fileDigest returns the digest of a patient's figures in a query's window, whatever its statistic.

@@ -53,13 +53,13 @@ func readList(t *testing.T, build, path string, l rrlists.List) (_ outcome, why 
 	return isWrong, why
 }
 
-// TestWhatReleasesReadIsStillRead gives ordinary lists to six releases and to this build.
+// TestWhatReleasesReadIsStillRead gives ordinary lists to eight releases and to this build.
 // It begins with those whose titles name a duration, which 0.10.0 took for the unit of their times.
 // The last ones have a few impossible numbers. This build must read those if it reads the list without them.
 func TestWhatReleasesReadIsStillRead(t *testing.T) {
-	level.SkipUnlessLong(t, "builds seven releases, and runs eight builds on 3,600 files")
+	level.SkipUnlessLong(t, "builds eight releases, and runs nine builds on 3,600 files")
 	const ordinary, lists = 3000, 3600
-	releases := []string{harness.Protocol7Release, harness.BackupRelease, harness.DeskRelease, harness.DayHoursRelease, harness.ResearchRelease, harness.AuditRelease, harness.Protocol8Release}
+	releases := []string{harness.Protocol7Release, harness.BackupRelease, harness.DeskRelease, harness.DayHoursRelease, harness.ResearchRelease, harness.AuditRelease, harness.Protocol8Release, harness.MachinesRelease}
 	builds := map[string]string{"this build": harness.Binary}
 	counts := map[string]map[outcome]int{"this build": {}}
 	for _, commit := range releases {

@@ -40,7 +40,7 @@ func TestStoredKeysStay(t *testing.T) {
 	})
 }
 
-// matchedTexts lists, by package, the texts that a release has stored, or that 0.11 looks for in a
+// matchedTexts lists, by package, the texts that a release has stored, or that 0.12 looks for in a
 // peer's messages. Each is a whole literal that is declared at package level.
 var matchedTexts = map[string][]string{
 	"chain": {
@@ -49,6 +49,7 @@ var matchedTexts = map[string][]string{
 		"blob_quota used up", "blob_quota_low",
 		"copying the ledger from the other verifiers",
 		"the ledger waits for ", "diverged",
+		"returning from its backup file", "is returning too, and two verifiers cannot return at once",
 	},
 	"chain/consensus": {
 		"this verifier has approved rules 5: install the newer statnet again",
@@ -78,14 +79,20 @@ var matchedTexts = map[string][]string{
 		"the verifiers do not answer the issuer",
 		"it belongs to another ward",
 		"it is truncated or altered",
+		"backup_dir", "backup_saved", "backup_tried", "backup_fault", "backup_keys_fault", "backup_proof_keys",
+		"backup_lacks_proof_keys", "backup_in_data_dir", "deposit ", "deposit_damaged ", "deposit_refused ",
 	},
 	"roles/node/clock":        {"wrong clock", "out of touch with the ledger", ": it records nothing over Bluetooth, because its clock reads ", " and its server's "},
 	"roles/operator/founding": {"waiting for ", ", and the cluster has started"},
-	"roles/node/nodestate":    {"a second machine", "suspended"},
+	"roles/node/nodestate": {
+		"a second machine", "suspended",
+		"has lost gateway.db: imported recordings are in no result", "has no recordings: none of its files could be imported",
+	},
 	"roles/node/health": {
 		"in no answer: ", "no patch",
 		"connected", "down", "idle", "left out", "failed, tried again every minute",
 		"running", "ended", "waiting", "failed", "in no answer", "unknown",
+		"machines", "backup_progress",
 	},
 	"roles/gateway/intake": {"failed", "waiting", "running", "ended"},
 	"store":                {"store is damaged"},
@@ -95,7 +102,10 @@ var matchedTexts = map[string][]string{
 		"too old for the ledger", "too new for the ledger", "no verifier reached yet", "no Bluetooth adapter",
 		"holds, because its clock has jumped", "holds, because its ledger is an old copy",
 		"gateway.db is damaged", "node.yaml has older assignments than the deposits",
-		"statnet-witness/1", "statnet-rules/",
+		"statnet-rules/",
+		"its SD card or disk is nearly full", "lacks the proof keys, and no verifier has them",
+		"commits ", "importing ", "live ", "protection ",
+		"off", "needless", "no-issuer", "no-key", "own-disk", "failing", "pending", "held", "local",
 	},
 }
 
@@ -116,6 +126,13 @@ var matchedParts = []struct{ pkg, declaration, part string }{
 	// The detail by which a verifier reports its cosigned records, from which status finds a lagging server.
 	{"roles/verifier", "status", "cosigned"},
 	{"roles/node/health", "cosignedSize", "cosigned"},
+
+	// Whether a gateway has signed epochs that await their decision.
+	{"wire", "String", "pending"},
+	{"wire", "String", "decided"},
+
+	// A gateway's health without its Bluetooth daemon.
+	{"ecg/ble/bluez", "ErrNoDaemon", "bluetoothd is not running"},
 
 	// A stored page.
 	{"roles/querier/report", "describeSynthetic", "Synthetic patients: %d of %s."},
@@ -143,14 +160,14 @@ func TestMatchedTextsStay(t *testing.T) {
 	for pkg, texts := range matchedTexts {
 		for _, text := range texts {
 			if !slices.Contains(literalsOf(pkg).declared, text) {
-				t.Errorf("package %s no longer declares %q, which a release has stored or 0.11 matches", pkg, text)
+				t.Errorf("package %s no longer declares %q, which a release has stored or 0.12 matches", pkg, text)
 			}
 		}
 	}
 	for _, m := range matchedParts {
 		hasPart := func(text string) bool { return strings.Contains(text, m.part) }
 		if !slices.ContainsFunc(literalsOf(m.pkg).byName[m.declaration], hasPart) {
-			t.Errorf("%s in package %s no longer has %q, which a release has stored or 0.11 matches", m.declaration, m.pkg, m.part)
+			t.Errorf("%s in package %s no longer has %q, which a release has stored or 0.12 matches", m.declaration, m.pkg, m.part)
 		}
 	}
 }

@@ -113,7 +113,7 @@ func TestTheBackupGetsPacksWhenTheirVerifierReturns(t *testing.T) {
 
 func TestAPackKeepsItsFileWithinTheLimit(t *testing.T) {
 	level.SkipIfQuick(t)
-	must.Equal(t, maxFile, 9_764_864) // statnet 0.11 reads no larger file
+	must.Equal(t, maxFile, 9_764_864) // statnet 0.12 reads no larger file
 	w := newPackedWard(t)
 	tooLarge, large := w.runPackedEpoch(), w.runPackedEpoch()
 	maxPack := samples.PackLimit(make([]byte, record.MaxList))

@@ -32,14 +32,13 @@ func TestARestoreTakesVerifyingKeysFromTheSurvivors(t *testing.T) {
 		must.OK(t, err)
 		must.Equal(t, got, want)
 	}
-	must.OK(t, r.AddCopy("gateway/gw-1", Records{From: r.Saved})) // as from statnet 0.11
+	must.OK(t, r.AddCopy("gateway/gw-1", Records{From: r.Saved})) // it offers no keys
 	requireLoss(AllKeysLost)
 
 	sent := w.copyOf("gateway/gw-2", w.prefix(w.size(), w.size()), r.Saved)
 	must.Equal(t, sent.Keys.Files, [][]byte{[]byte("a key of gateway/gw-2")})
 	sent.Keys.Files = append(sent.Keys.Files, text, files[vk])
 	must.OK(t, r.AddCopy("gateway/gw-2", sent))
-	must.Equal(t, r.WithheldKeys(), []string{"gateway/gw-1"})
 	requireLoss(ProvingKeysLost)
 	dir := t.TempDir()
 	must.OK(t, w.folder.RestoreProofKeys(dir, manifest, nil, r.Keys))

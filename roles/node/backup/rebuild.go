@@ -163,7 +163,7 @@ func (r *Rebuild) AddCopy(path string, c Records) error {
 	if err := r.Ledger.Add(c.From, c.Leaves[:covered], c.Note); err != nil {
 		return err
 	}
-	r.copies[path] = Records{From: c.From + uint64(covered), Leaves: slices.Clone(c.Leaves[covered:]), Signed: c.Signed, Keys: c.Keys}
+	r.copies[path] = Records{From: c.From + uint64(covered), Leaves: slices.Clone(c.Leaves[covered:]), Signed: c.Signed}
 	if c.Keys != nil {
 		for _, file := range c.Keys.Files {
 			r.Keys[sha256.Sum256(file)] = file
@@ -185,11 +185,6 @@ func (r *Rebuild) Committed(path string) time.Time {
 func (r *Rebuild) HasCopy(path string) bool {
 	_, has := r.copies[path]
 	return has
-}
-
-// WithheldKeys returns the paths of the nodes whose builds send no proof keys with their copies.
-func (r *Rebuild) WithheldKeys() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.copies)), func(path string) bool { return r.copies[path].Keys != nil })
 }
 
 // AddTails adds the leaves that a node holds beyond its checkpoint, as it does while it catches up. They are validated like

@@ -21,7 +21,7 @@ type Records struct {
 	Signed []Signed `cbor:"Signed"` // from a gateway: its entries of these lists
 
 	// Keys has the manifests and verifying keys of a surviving node, which may be newer than the folder's. It is nil in
-	// the folder, and in a copy from statnet 0.11 or earlier.
+	// the folder.
 	Keys *OfferedKeys `cbor:"Keys,omitempty"`
 }
 

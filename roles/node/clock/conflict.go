@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// The parts of [Conflict.Health]. Nodes of 0.11 take the two times from that text, so they must not change.
+// The parts of [Conflict.Health]. Nodes of 0.12 take the two times from that text, so they must not change.
 const (
 	conflictPrefix = HealthWrong + ": it records nothing over Bluetooth, because its clock reads "
 	conflictInfix  = " and its server's "

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Prefixes of a node's health text. The status command of 0.11 chooses its advice by
+// Prefixes of a node's health text. The status command of 0.12 chooses its advice by
 // them, so they must not change.
 const (
 	HealthWrong = "wrong clock"

@@ -23,7 +23,7 @@ const (
 	Postponed               // a study's file is imported by itself once the time that it was given has passed
 )
 
-// The states that a gateway or a reader of its reports words itself. statnet 0.11 matches them, so they must not change.
+// The states that a gateway or a reader of its reports words itself. statnet 0.12 matches them, so they must not change.
 const (
 	OmittedPrefix = "in no answer: " // of a patient whom the gateway can no longer commit
 	NoPatchState  = "no patch"

@@ -76,9 +76,6 @@ const epochUnderWay = "it has an epoch under way"
 // describePending says why an attached gateway has not reported that all its SAMPLEs are decided.
 func describePending(n Node) (reason, remedy string) {
 	switch {
-	case n.commits != wire.CommitsPending.String():
-		return "it does not report whether it has signed epochs",
-			"install this version of statnet on the machines of " + n.ID() + " and " + n.Detail[attachedTo] + ", and restart them"
 	case n.Importing():
 		return "it is " + nodestate.ImportingPrefix, ""
 	case n.CatchingUp != nil:

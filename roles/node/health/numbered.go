@@ -15,7 +15,7 @@ func (s PatchState) IsFreePatch() bool {
 // HasOwnEntry reports whether the patient is recorded by an entry of her own in node.yaml, which wins over a loan.
 func (s PatchState) HasOwnEntry() bool { return s.Number == numbered.None && s.Patch != "" }
 
-// WithheldAsMissing returns [PatchState.Withheld] for a lent patch that the gateway does not have. statnet 0.11
+// WithheldAsMissing returns [PatchState.Withheld] for a lent patch that the gateway does not have. statnet 0.12
 // sends and matches the same text, so it must not change.
 func WithheldAsMissing(n numbered.Patch) string {
 	return n.ForStaff() + " is not in this gateway's stock"

@@ -206,8 +206,6 @@ func (c *Cluster) exposure(g Node, holder, issuer string, now time.Time) (cause,
 		return "its newest deposit at " + holder + " is from " + formatTime(newest) + ", " + cli.Count(int(now.Sub(newest).Minutes()), "minute") + " ago", c.overdueRemedy([]string{id})
 	case state == wire.ProtectionFailing:
 		return "its deposits fail", "check that every node runs the newest statnet; the cause is in the gateway's log, " + gatewayLog
-	case state == wire.ProtectionUnknown && newest.IsZero():
-		return "it has no deposits, and it or its server runs statnet 0.11 or earlier, which does not say whether it needs any", "update both; then " + backUp
 	case state == wire.ProtectionPending:
 		return "its newest ones are still being deposited", awaitDeposit
 	case newest.IsZero():

@@ -131,7 +131,7 @@ func (r *Registrar) register(i *invitation, join wire.JoinRequest, tlsKey crypto
 	return invitations(r.Dir).save(i)
 }
 
-// afterStart ends the refusal of other keys once the coordinator has started its nodes. statnet 0.11 matches it.
+// afterStart ends the refusal of other keys once the coordinator has started its nodes. statnet 0.12 matches it.
 const afterStart = ", and the cluster has started"
 
 // isAfterStart reports whether err is that refusal.

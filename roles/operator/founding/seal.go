@@ -15,7 +15,7 @@ import (
 )
 
 // waitingFor begins the text of the error by which a coordinator names the missing machines. statnet
-// 0.11 matches it.
+// 0.12 matches it.
 const waitingFor = "waiting for "
 
 // isWaiting reports whether the coordinator has stored the keys, and lacks those of other machines.
