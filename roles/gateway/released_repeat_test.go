@@ -19,7 +19,9 @@ import (
 // a result of the statistic patients with those of a repeat, which it would decline if they differed.
 func TestAReleasedCountOfPatientsCanBeRepeated(t *testing.T) {
 	level.SkipIfQuick(t)
-	t.Run("2e14dd07", func(t *testing.T) { repeatReleasedCount(t, "2e14dd07", func(digest [32]byte) [32]byte { return digest }) })
+	t.Run("2e14dd07", func(t *testing.T) {
+		repeatReleasedCount(t, "2e14dd07", func(digest [32]byte) [32]byte { return digest })
+	})
 	t.Run("d3eeadf2", func(t *testing.T) { repeatReleasedCount(t, "d3eeadf2", withCover) })
 }
 
