@@ -74,7 +74,7 @@ func (c *Cluster) judgeMachines() {
 	gateways := c.gateways()
 	for _, m := range c.Machines.all {
 		differs := func(g Node) bool {
-			isKnown := g.Running() && g.protection.State != wire.ProtectionUnknown && slices.Contains(m.Nodes, g.Path)
+			isKnown := g.Running() && slices.Contains(m.Nodes, g.Path)
 			return isKnown && (g.protection.State == wire.ProtectionOff) != slices.Contains(m.OptedOut, g.Path)
 		}
 		if !m.IsHeld || slices.ContainsFunc(gateways, differs) {

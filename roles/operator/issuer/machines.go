@@ -148,7 +148,7 @@ func (m *machineFiles) addReport(detail map[string]string) {
 			}
 		}
 		if isSealed && !held.IsHeld {
-			held.Remedy = "statnet status, in a minute; a node of another machine fetches the file, if it runs statnet 0.12 or later"
+			held.Remedy = "statnet status, in a minute; a node of another machine fetches the file"
 		}
 		report = append(report, held)
 	}
