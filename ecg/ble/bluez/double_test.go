@@ -52,6 +52,7 @@ func newDaemon(t *testing.T) (*daemon, *Adapter) {
 	a, err := findAdapter(t.Context(), d, "hci0", blocked())
 	must.OK(t, err)
 	a.store, a.dial = d.store, d.dial
+	a.setTimeout = func(hcidev.Device) error { return d.Call(t.Context(), hci0, "setTimeout", nil) }
 	return d, a
 }
 
@@ -116,6 +117,9 @@ func (d *daemon) Call(ctx context.Context, _ dbus.ObjectPath, method string, res
 	case "Pair":
 		if d.adapter["Pairable"] != true {
 			d.t.Error("Pair was called on an adapter that is not pairable")
+		}
+		if !d.called("setTimeout") {
+			d.t.Error("Pair was called before the supervision timeout was set")
 		}
 		d.bond()
 	case "RemoveDevice":

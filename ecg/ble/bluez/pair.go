@@ -11,6 +11,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"statnet/ecg/ble"
+	"statnet/ecg/ble/hcidev"
 )
 
 const (
@@ -44,6 +45,9 @@ func (a *Adapter) Pair(ctx context.Context, address ble.Address, allowLegacy boo
 	if err := a.PowerOn(ctx); err != nil {
 		return Bond{}, err
 	}
+	// The kernel copies the adapter's supervision timeout to a patch that it pairs, and the watchdog
+	// may not have run yet. A short timeout is better than no bond, and the watchdog logs a failure.
+	_ = a.setTimeout(hcidev.Device(a.Number))
 	if b, err = a.checkExistingBond(ctx, address, allowLegacy); err != nil || b.Existing {
 		return b, err
 	}

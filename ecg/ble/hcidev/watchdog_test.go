@@ -3,7 +3,11 @@ package hcidev
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
+	"regexp"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,10 +21,12 @@ type chip struct {
 	busyUntil   int   // it answers no command before
 	brokenUntil int   // a reset fails before
 	down, taken bool
+	refuses     []int // it refuses the supervision timeout at these seconds
 
-	began  time.Time
-	events uint32
-	resets []int
+	began    time.Time
+	events   uint32
+	resets   []int
+	timeouts []int // when the supervision timeout was set
 }
 
 func (c *chip) second() int         { return int(time.Since(c.began) / time.Second) }
@@ -47,19 +53,52 @@ func (c *chip) reset() error {
 	return nil
 }
 
+func (c *chip) SetSupervisionTimeout() error {
+	if slices.Contains(c.refuses, c.second()) {
+		return fmt.Errorf("refused at %d s", c.second())
+	}
+	c.timeouts = append(c.timeouts, c.second())
+	return nil
+}
+
+func TestWatchdogKeepsTheSupervisionTimeout(t *testing.T) {
+	for name, tt := range map[string]struct {
+		chip     chip
+		timeouts []int
+		logged   []string
+	}{
+		"at once and at every poll":        {chip{}, []int{0, 2, 4, 6, 8}, nil},
+		"before the adapter is on":         {chip{down: true}, []int{0, 2, 4, 6, 8}, nil},
+		"a lasting failure is logged once": {chip{refuses: []int{0, 2, 4, 6, 8}}, nil, []string{"refused at 0 s"}},
+		"a new failure is logged again":    {chip{refuses: []int{0, 2, 6}}, []int{4, 8}, []string{"refused at 0 s", "refused at 6 s"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				ctx, cancel := context.WithTimeout(t.Context(), 9*time.Second)
+				defer cancel()
+				var log strings.Builder
+				tt.chip.began = time.Now()
+				runWatchdog(ctx, slog.New(slog.NewTextHandler(&log, nil)), func() []controller { return []controller{&tt.chip} })
+				must.Equal(t, tt.chip.timeouts, tt.timeouts)
+				must.Equal(t, regexp.MustCompile(`refused at \d+ s`).FindAllString(log.String(), -1), tt.logged)
+			})
+		})
+	}
+}
+
 func TestWatchdog(t *testing.T) {
 	for name, tt := range map[string]struct {
 		chip   chip
 		resets []int
 	}{
 		"healthy":           {chip{}, nil},
-		"busy for a while":  {chip{busyUntil: 12}, nil},
+		"busy for a while":  {chip{busyUntil: 10}, nil},
 		"switched off":      {chip{hangs: []int{0}, down: true}, nil},
 		"taken by raw HCI":  {chip{taken: true}, nil},
-		"hangs twice":       {chip{hangs: []int{100, 202}}, []int{110, 212}},
-		"hangs after reset": {chip{hangs: []int{0, 0, 0, 0}}, []int{14, 28, 48, 88}},
-		"resets fail, and the backoff starts again later": {chip{hangs: []int{0, 3000, 3000}, brokenUntil: 900},
-			[]int{14, 24, 44, 84, 164, 324, 624, 924, 3010, 3024}},
+		"hangs twice":       {chip{hangs: []int{102, 204}}, []int{112, 214}},
+		"hangs after reset": {chip{hangs: []int{0, 0, 0, 0}}, []int{12, 26, 46, 86}},
+		"resets fail, and the backoff starts again later": {chip{hangs: []int{0, 3002, 3002}, brokenUntil: 900},
+			[]int{12, 22, 42, 82, 162, 322, 622, 922, 3012, 3026}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
