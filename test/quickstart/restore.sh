@@ -140,7 +140,7 @@ step "a card dies"
 destroy gw-2
 died=$(date +%s)
 on new-card "echo $card_passphrase | $(block 'Restore a gateway' 2 | sed 's/gw-1/gw-2/')"
-on new-card "$(block 'Restore a gateway' 4)" # block 3 is about Bluetooth, which these machines lack
+on new-card "$(block 'Restore a gateway' 3)"
 restored=$(date +%s)
 nothing_has_changed
 
