@@ -18,7 +18,7 @@
 // beside a streaming strap, legacy pairing, the supervision timeout, and the recovery from a hung
 // controller, a killed bluetoothd and a renumbered adapter. It updates a gateway of 0.11 on raw HCI
 // by the package, and by a copy of the program with the commands that the gateway then prints. The
-// second adds unpaired straps, an unplugged or blocked adapter, failing resets, a late watchdog, and
+// second adds unpaired straps, an unplugged or blocked adapter, failing resets, a masked watchdog, and
 // a run on Debian 13.
 //
 // The host must run Debian, and needs neither KVM nor Bluetooth. run.sh installs QEMU if it is

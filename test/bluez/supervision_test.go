@@ -13,7 +13,7 @@ import (
 // TestSupervisionTimeout checks that a new gateway with BlueZ's own main.conf keeps a silent link
 // for 10 s. The first link depends on patch pair alone, and the second on the watchdog.
 func TestSupervisionTimeout(t *testing.T) {
-	m, _ := newMachineWithPairedStrap(t)
+	m := newMachineWithPairedStrap(t)
 	startGateway := func(when string) {
 		shell(t, "rm -f /var/lib/statnet/radio.json; systemctl start statnet-gateway")
 		got := m.linkTimeout(t)
@@ -28,26 +28,19 @@ func TestSupervisionTimeout(t *testing.T) {
 	must.Equal(t, shell(t, "journalctl --output cat --unit statnet-watchdog | grep 'supervision timeout cannot' || true"), "")
 }
 
-// TestLateWatchdog checks that only one link keeps Linux's timeout if the gateway reaches a new
-// adapter before the watchdog does.
-func TestLateWatchdog(t *testing.T) {
+// TestGatewayRecordsWithoutTheWatchdog checks that the gateway stops waiting for the timeout.
+func TestGatewayRecordsWithoutTheWatchdog(t *testing.T) {
 	level.SkipUnlessLong(t, "minutes of emulation")
-	m, s := newMachineWithPairedStrap(t)
+	m := newMachineWithPairedStrap(t)
 	m.replugAdapter(t)
 	shell(t, "systemctl mask --runtime statnet-watchdog; systemctl start statnet-gateway")
 	t.Cleanup(func() { shell(t, "systemctl unmask --runtime statnet-watchdog") })
+	first.awaitEncryptedBeats(t)
 	must.Equal(t, m.linkTimeout(t), 420*time.Millisecond)
-
-	shell(t, "systemctl unmask --runtime statnet-watchdog; systemctl start statnet-watchdog")
-	first.awaitBeats(t)
-	s.setOutOfRange(true)
-	first.awaitStatus(t, "is disconnected", func(s linkStatus) bool { return !s.Up })
-	s.setOutOfRange(false)
-	must.Equal(t, m.linkTimeout(t), 10*time.Second)
 }
 
 // newMachineWithPairedStrap returns a machine whose gateway is installed, and has never started.
-func newMachineWithPairedStrap(t *testing.T) (*machine, *strap) {
+func newMachineWithPairedStrap(t *testing.T) *machine {
 	t.Helper()
 	m := newMachine(t)
 	m.installBuild(t)
@@ -55,7 +48,7 @@ func newMachineWithPairedStrap(t *testing.T) (*machine, *strap) {
 	s := m.newStrap(t, 0x11, model{}) // the kernel keeps a timeout under the address that was paired
 	m.pair(t, s)
 	installGateway(t, first.entry(s, ", paired: true"))
-	return m, s
+	return m
 }
 
 // linkTimeout waits for the gateway's only link, and returns its supervision timeout.

@@ -49,7 +49,7 @@ type Adapter struct {
 	store string // bluetoothd's directory of keys
 	dial  func(ctx context.Context, from, to ble.Address, random, encrypt bool) (*Channel, error)
 
-	setTimeout func(hcidev.Device) error // the supervision timeout
+	awaitTimeout func(hcidev.Device, context.Context) // the supervision timeout
 }
 
 // State is the current state of an adapter.
@@ -74,7 +74,7 @@ func Open(ctx context.Context, adapter string) (*Adapter, error) {
 }
 
 func findAdapter(ctx context.Context, b bus, adapter string, isBlocked func(hcidev.Device) bool) (*Adapter, error) {
-	a := &Adapter{Number: -1, bus: b, store: "/var/lib/bluetooth", dial: dialChannel, setTimeout: hcidev.Device.SetSupervisionTimeout}
+	a := &Adapter{Number: -1, bus: b, store: "/var/lib/bluetooth", dial: dialChannel, awaitTimeout: hcidev.Device.AwaitTimeout}
 	all, err := a.listObjects(ctx)
 	if err != nil {
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"statnet/ecg/ble"
+	"statnet/ecg/ble/hcidev"
 )
 
 const (
@@ -30,6 +31,7 @@ var (
 // If paired is set, the channel is encrypted with the 16-byte key of a bond. The caller must still
 // call Discard before it reads, because the patch may have sent packets before the encryption.
 func (a *Adapter) Connect(ctx context.Context, address ble.Address, random, paired bool) (*Channel, error) {
+	a.awaitTimeout(hcidev.Device(a.Number), ctx)
 	if err := a.awaitDisconnection(ctx, address, paired); err != nil {
 		return nil, err
 	}

@@ -52,7 +52,7 @@ func newDaemon(t *testing.T) (*daemon, *Adapter) {
 	a, err := findAdapter(t.Context(), d, "hci0", blocked())
 	must.OK(t, err)
 	a.store, a.dial = d.store, d.dial
-	a.setTimeout = func(hcidev.Device) error { return d.Call(t.Context(), hci0, "setTimeout", nil) }
+	a.awaitTimeout = func(hcidev.Device, context.Context) { d.calls = append(d.calls, "awaitTimeout") }
 	return d, a
 }
 
@@ -118,7 +118,7 @@ func (d *daemon) Call(ctx context.Context, _ dbus.ObjectPath, method string, res
 		if d.adapter["Pairable"] != true {
 			d.t.Error("Pair was called on an adapter that is not pairable")
 		}
-		if !d.called("setTimeout") {
+		if !d.called("awaitTimeout") {
 			d.t.Error("Pair was called before the supervision timeout was set")
 		}
 		d.bond()
@@ -133,6 +133,9 @@ func (*daemon) Close() error { return nil }
 func (d *daemon) called(method string) bool { return slices.Contains(d.calls, method) }
 
 func (d *daemon) dial(ctx context.Context, _, _ ble.Address, _, encrypt bool) (*Channel, error) {
+	if !d.called("awaitTimeout") {
+		d.t.Error("the kernel was asked to connect before the supervision timeout was set")
+	}
 	d.calls = append(d.calls, "dial", fmt.Sprint("encrypt ", encrypt))
 	if f := d.before["dial"]; f != nil {
 		if err := f(ctx); err != nil {

@@ -45,9 +45,6 @@ func (a *Adapter) Pair(ctx context.Context, address ble.Address, allowLegacy boo
 	if err := a.PowerOn(ctx); err != nil {
 		return Bond{}, err
 	}
-	// The kernel copies the adapter's supervision timeout to a patch that it pairs, and the watchdog
-	// may not have run yet. A short timeout is better than no bond, and the watchdog logs a failure.
-	_ = a.setTimeout(hcidev.Device(a.Number))
 	if b, err = a.checkExistingBond(ctx, address, allowLegacy); err != nil || b.Existing {
 		return b, err
 	}
@@ -126,6 +123,7 @@ func (a *Adapter) discover(ctx context.Context, address ble.Address) (found Devi
 // createBond pairs once and checks the result.
 func (a *Adapter) createBond(ctx context.Context, d Device, allowLegacy bool) (b Bond, err error) {
 	cleanup := context.WithoutCancel(ctx)
+	a.awaitTimeout(hcidev.Device(a.Number), ctx)
 	if err = a.runPairing(ctx, d); err == nil {
 		b, err = a.checkNewBond(cleanup, d, allowLegacy)
 	}

@@ -36,9 +36,6 @@ func TestPair(t *testing.T) {
 				return nil
 			}
 		}, "secure-connections", false, true},
-		{"a refused supervision timeout does not cost the bond", private, false, func(d *daemon) {
-			d.before["setTimeout"] = func(context.Context) error { return errors.ErrUnsupported }
-		}, "secure-connections", false, true},
 		{"legacy pairing is refused", private, false, legacy, "from legacy pairing", false, false},
 		{"legacy pairing is allowed", private, true, legacy, "legacy", false, true},
 		{"a short key is refused", private, true, func(d *daemon) { d.info = keyFile(2, 7) }, "shorter than 16", false, false},

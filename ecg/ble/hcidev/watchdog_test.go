@@ -22,6 +22,7 @@ type chip struct {
 	brokenUntil int   // a reset fails before
 	down, taken bool
 	refuses     []int // it refuses the supervision timeout at these seconds
+	lacksUntil  int   // another process sets the supervision timeout then
 
 	began    time.Time
 	events   uint32
@@ -53,7 +54,12 @@ func (c *chip) reset() error {
 	return nil
 }
 
-func (c *chip) SetSupervisionTimeout() error {
+func (c *chip) lacksTimeout() bool { return len(c.timeouts) == 0 && c.second() < c.lacksUntil }
+
+func (c *chip) setTimeout() error {
+	if c.taken {
+		return errUnavailable
+	}
 	if slices.Contains(c.refuses, c.second()) {
 		return fmt.Errorf("refused at %d s", c.second())
 	}
@@ -69,6 +75,7 @@ func TestWatchdogKeepsTheSupervisionTimeout(t *testing.T) {
 	}{
 		"at once and at every poll":        {chip{}, []int{0, 2, 4, 6, 8}, nil},
 		"before the adapter is on":         {chip{down: true}, []int{0, 2, 4, 6, 8}, nil},
+		"a taken adapter is no failure":    {chip{taken: true}, nil, nil},
 		"a lasting failure is logged once": {chip{refuses: []int{0, 2, 4, 6, 8}}, nil, []string{"refused at 0 s"}},
 		"a new failure is logged again":    {chip{refuses: []int{0, 2, 6}}, []int{4, 8}, []string{"refused at 0 s", "refused at 6 s"}},
 	} {
@@ -80,6 +87,7 @@ func TestWatchdogKeepsTheSupervisionTimeout(t *testing.T) {
 				tt.chip.began = time.Now()
 				runWatchdog(ctx, slog.New(slog.NewTextHandler(&log, nil)), func() []controller { return []controller{&tt.chip} })
 				must.Equal(t, tt.chip.timeouts, tt.timeouts)
+				must.Equal(t, strings.Count(log.String(), "\n"), len(tt.logged))
 				must.Equal(t, regexp.MustCompile(`refused at \d+ s`).FindAllString(log.String(), -1), tt.logged)
 			})
 		})

@@ -1,7 +1,6 @@
 package hcidev
 
 import (
-	"fmt"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -9,8 +8,8 @@ import (
 	"statnet/test/must"
 )
 
-// TestRequestTimeout takes its packets from BlueZ's doc/mgmt-api.txt. test/bluez asks a real kernel.
-func TestRequestTimeout(t *testing.T) {
+// TestExchange takes its packets from BlueZ's doc/mgmt-api.txt. test/bluez asks a real kernel.
+func TestExchange(t *testing.T) {
 	const (
 		command     = "\x4c\x00\x02\x00\x05\x00" + "\x1a\x00\x02\xe8\x03"
 		complete    = "\x01\x00\x02\x00\x03\x00" + "\x4c\x00"
@@ -20,14 +19,15 @@ func TestRequestTimeout(t *testing.T) {
 	)
 	for name, tt := range map[string]struct {
 		events []string
-		want   string
+		want   string // the result or the error
 	}{
-		"the command completes":        {[]string{complete + "\x00"}, "<nil>"},
-		"its status is success":        {[]string{status + "\x00"}, "<nil>"},
-		"the adapter is not available": {[]string{status + "\x11"}, "<nil>"},
+		"the command completes":        {[]string{complete + "\x00ab"}, "ab"},
+		"a long result is cut":         {[]string{complete + "\x00abcd"}, "abc"},
+		"its status is success":        {[]string{status + "\x00"}, ""},
+		"the adapter is not available": {[]string{status + "\x11"}, errUnavailable.Error()},
 		"the kernel lacks the command": {[]string{status + "\x01"}, refusal + "0x01"},
 		"another event comes first":    {[]string{newSettings, status + "\x14"}, refusal + "0x14"},
-		"no answer comes":              {[]string{newSettings}, "read the answer to a management command: " + unix.EAGAIN.Error()},
+		"no answer comes":              {[]string{newSettings}, "read the answer to management command 0x004c: " + unix.EAGAIN.Error()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
@@ -39,7 +39,12 @@ func TestRequestTimeout(t *testing.T) {
 				_, err := unix.Write(kernel, []byte(event))
 				must.OK(t, err)
 			}
-			must.Equal(t, fmt.Sprint(Device(2).requestTimeout(socket)), tt.want)
+			result, err := Device(2).exchange(socket, setDefaultSystemConfig, timeoutEntry, 3)
+			got := string(result)
+			if err != nil {
+				got = err.Error()
+			}
+			must.Equal(t, got, tt.want)
 			sent := make([]byte, 64)
 			n, err := unix.Read(kernel, sent)
 			must.OK(t, err)
