@@ -139,10 +139,12 @@ func (s *strap) addServices(t *testing.T) (stop func()) {
 
 	const frameTime = samplesPerFrame * time.Second / rateHz
 	began, next := time.Now(), int64(0)
+	// The clock starts again with the strap. A gateway would drop frames that repeat earlier timestamps exactly.
+	origin := time.Hour + time.Duration(began.Nanosecond())
 	stopHeart := repeat(frameTime, func() {
 		for ; next < int64((time.Since(began)+frameTime/2)/frameTime); next++ {
 			if n := s.startedOn.Load(); n != 0 && n == s.currentConnection() && !s.muted.Load() {
-				notify(bus, data, ecgFrame(next*samplesPerFrame))
+				notify(bus, data, ecgFrame(origin, next*samplesPerFrame))
 				s.frames.Add(1)
 			}
 		}
@@ -160,9 +162,10 @@ func (s *strap) currentConnection() (n int64) {
 	return n
 }
 
-// ecgFrame returns the frame that begins with the given sample. Each beat has an R and a T wave.
-func ecgFrame(first int64) []byte {
-	last := time.Hour + time.Duration(first+samplesPerFrame-1)*time.Second/rateHz
+// ecgFrame returns the frame that begins with the given sample. origin is the strap's time at
+// sample 0. Each beat has an R and a T wave.
+func ecgFrame(origin time.Duration, first int64) []byte {
+	last := origin + time.Duration(first+samplesPerFrame-1)*time.Second/rateHz
 	frame := append(binary.LittleEndian.AppendUint64([]byte{0}, uint64(last)), 0)
 	for n := first; n < first+samplesPerFrame; n++ {
 		x := float64(n % samplesPerBeat)
