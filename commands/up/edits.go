@@ -236,7 +236,7 @@ func (m *merge) isMisplaced(p config.Patch, others []config.Patch) bool {
 		hers = m.stored()[p.Patient]
 	}
 	return slices.ContainsFunc(others, func(other config.Patch) bool {
-		id, err := filesource.Identify(other.Source)
+		id, err := filesource.IdentifyAs(other.Source, p.Source.File)
 		return err == nil && id.MayEqual(hers)
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/ecg"
 	"statnet/roles/gateway/intake"
 	"statnet/roles/node/clock"
 	"statnet/roles/node/filesource"
@@ -192,6 +193,11 @@ func (g *Gateway) demandedWindow(earliest int64) (w store.Run) {
 
 // Patients implements [intake.Study].
 func (g studyImports) Patients() ([]string, error) { return g.Store.Patients() }
+
+// EachBeat implements [intake.Study].
+func (g studyImports) EachBeat(patient string, f func(ecg.Beat) error) error {
+	return g.Store.EachBeat(patient, f)
+}
 
 // Replace implements [intake.Study].
 func (g studyImports) Replace(patient string, first int64, recording []store.PatientBatch) error {

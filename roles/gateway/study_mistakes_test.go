@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -38,6 +39,25 @@ func TestACopyOfAnotherPatientsFileReplacesNothing(t *testing.T) {
 			must.Lacks(h.t, h.state(patient).State+h.state(second).State, "replaced")
 		})
 	}
+}
+
+func TestAnEditedCopyOfAFileThatIsGoneCountsOnce(t *testing.T) {
+	level.SkipIfQuick(t)
+	inHospital(t, false, func(h *hospital) {
+		h.write(second, beatsAt120)
+		h.up()
+		former := h.sources[second].File
+		testkit.Write(h.t, h.sources[patient].File, string(testkit.Read(h.t, former))+"\n")
+		must.OK(h.t, os.Remove(former))
+		h.up()
+		must.Contains(h.t, h.state(patient).State, "failed: the file is also the recording of p-0002")
+		delete(h.sources, second)
+		h.up()
+		h.expectBeats(patient, beatsAt120)
+		_, isStored, err := h.Store.LastBeat(second)
+		must.OK(h.t, err)
+		must.Equal(h.t, isStored, false)
+	})
 }
 
 func TestSwappedFilesAreCorrected(t *testing.T) {

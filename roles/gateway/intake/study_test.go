@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"statnet/config"
+	"statnet/ecg"
 	"statnet/store"
 	"statnet/test/level"
 	"statnet/test/must"
@@ -28,6 +29,8 @@ type openStudy struct {
 func (*openStudy) IsStudy() bool                                      { return true }
 func (*openStudy) IsUnprovable(context.Context, string) (bool, error) { return false, nil }
 func (*openStudy) Inspect(string) (int64, bool, error)                { return 0, true, nil }
+
+func (*openStudy) EachBeat(string, func(ecg.Beat) error) error { return nil }
 
 func (*openStudy) Patients() ([]string, error) { return nil, nil }
 

@@ -330,3 +330,20 @@ func TestOnlyACopyAtAnotherGatewayIsRefusedAtAStart(t *testing.T) {
 		must.Equal(t, s.CheckCopies() != nil, isCopy)
 	}
 }
+
+func TestARenamedRecordHasItsFormerIdentity(t *testing.T) {
+	dir := t.TempDir()
+	write := func(name, samples string) config.Source {
+		testkit.Write(t, filepath.Join(dir, name+".dat"), samples)
+		header := name + " 1 360 2\n" + name + ".dat 16 200 11 0 0 0 0 MLII\n"
+		return config.Source{File: testkit.Write(t, filepath.Join(dir, name+".hea"), header)}
+	}
+	former := write("100", "abcd")
+	want, err := Identify(former)
+	must.OK(t, err)
+	for samples, isSame := range map[string]bool{"abcd": true, "abce": false} {
+		got, err := IdentifyAs(write("3", samples), former.File)
+		must.OK(t, err)
+		must.Equal(t, got.MayEqual(want), isSame)
+	}
+}
