@@ -24,9 +24,10 @@ type Trend struct {
 	Finding TrendFinding      // see [TrendFinding.Brief]
 	HasECG  bool
 
-	meanRate stat.Decimal // see [stat.PatientTrend.MeanRate]
-	omitted  []omission   // those that apply to some of its time
-	packed   []byte
+	meanRate    stat.Decimal // see [stat.PatientTrend.MeanRate]
+	isDisturbed bool         // an epoch has [stat.FiveMinutes.RateUnreliable], so its intervals may be no heartbeats
+	omitted     []omission   // those that apply to some of its time
+	packed      []byte
 }
 
 // PackTrend compresses a trend over a window of the given length.
@@ -52,6 +53,7 @@ func ParseTrend(packed []byte, window time.Duration) (Trend, error) {
 // SummariseTrend returns a Trend that has only its exported fields, and must not be unpacked or stored.
 func SummariseTrend(c stat.PatientTrend, window time.Duration) Trend {
 	out := Trend{Finding: FindingOf(c, window).Brief(), HasECG: len(c.ECG) > 0, meanRate: c.MeanRate()}
+	out.isDisturbed = slices.ContainsFunc(c.FiveMinutes, func(f stat.FiveMinutes) bool { return f.RateUnreliable })
 	for _, o := range omissions {
 		if d, _ := o.extent(c); d > 0 {
 			out.omitted = append(out.omitted, o)

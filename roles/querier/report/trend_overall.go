@@ -26,13 +26,15 @@ func (all Trends) overallTable() *OverallTable {
 	}
 	t := &OverallTable{Head: []string{"Patient", displayNames["heart_rate"], allVarianceName}}
 	var corrected []string
-	lacksSums := false
+	lacksSums, isDisturbed := false, false
 	for _, c := range all {
 		cells := []string{absent, absent}
 		if o := c.Summary.Overall; o != nil {
 			cells = []string{rateWithUnit(o.HeartRate), field{exact: o.AllVariance, unit: "ms2"}.textWithUnit()}
 			if o.Uncounted {
 				cells[1], lacksSums = notCounted, true
+			} else if c.isDisturbed && !o.AllVariance.Absent() {
+				cells[1], isDisturbed = cells[1]+", unreliable", true
 			}
 			switch rate := rateWithUnit(c.meanRate); rate {
 			case cells[0]:
@@ -46,6 +48,9 @@ func (all Trends) overallTable() *OverallTable {
 	}
 	if corrected != nil {
 		t.Notes = append(t.Notes, "Without unreliable time and gaps in the signal, the mean rate is "+ListNames(corrected)+".")
+	}
+	if isDisturbed {
+		t.Notes = append(t.Notes, "An unreliable variance includes artefact, a flat signal, asystole or a ventricular rhythm.")
 	}
 	if lacksSums {
 		t.Notes = append(t.Notes, "Not counted: the sums of all intervals are missing for some of this time.")

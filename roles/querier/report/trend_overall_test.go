@@ -51,18 +51,20 @@ func TestSeveralPatientsHaveTheirRatesAndVariances(t *testing.T) {
 		"p-1                   60/min                113\u202f333 ms²",
 		"p-2                   75/min                          –",
 		"p-3                   60/min                not counted",
-		"p-4                   80/min                 83\u202f333 ms²",
-		"p-5      120/min, unreliable                      0 ms²",
+		"p-4                   80/min     83\u202f333 ms², unreliable",
+		"p-5      120/min, unreliable          0 ms², unreliable",
 		"p-6                        –                          –",
 		"p-7                        –                          –",
 		"Without unreliable time and gaps in the signal, the mean rate is 60/min for p-4.",
+		"An unreliable variance includes artefact, a flat signal, asystole or a",
+		"ventricular rhythm.",
 		"Not counted: the sums of all intervals are missing for some of this time.",
 	}
 	must.Equal(t, TrendsOf(in.Output.Result).overallTable().lines(), want)
 	in.Output.Verification.Proofs = "full"
 	const declared = "limit the sums of irregular beats"
-	inOrder(t, printedAs(t, cli.Table, in.Output), "p-7  Nothing is known", want[0], want[9], declared)
-	inOrder(t, document(t, in.WriteHTML), `class="ward-list"`, "p-1</th><td>60/min</td><td>113\u202f333 ms²", "<td>not counted", want[9], declared)
+	inOrder(t, printedAs(t, cli.Table, in.Output), "p-7  Nothing is known", want[0], want[11], declared)
+	inOrder(t, document(t, in.WriteHTML), `class="ward-list"`, "p-1</th><td>60/min</td><td>113\u202f333 ms²", "<td>not counted", want[11], declared)
 
 	section, err := HolterOf(all[0], in.Output.Window.From, in.Output.Window.To).Page("p").HTML()
 	must.OK(t, err)
