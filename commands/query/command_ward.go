@@ -86,7 +86,10 @@ func asFirstQueriers(cmd *cobra.Command, ward string) (remedies []string) {
 // restrict all later ones.
 func commandFor(cmd *cobra.Command, ask querier.Request, c *config.Cluster, id string) string {
 	own, ok := ask.AdaptTo(c, c.Rules(id))
+	_, isCohort := c.Cohort(ask.Cohort)
+	isUnknown := func(patient string) bool { _, has := c.GatewayOf(patient); return !has }
 	switch {
+	case !ok && (ask.Cohort != "" && !isCohort || slices.ContainsFunc(ask.Patients, isUnknown)): // her own refusal names the mistake
 	case !ok && ask.Spec.Statistic != "":
 		return ""
 	case own.MinCohort != ask.MinCohort:

@@ -17,21 +17,23 @@ import (
 )
 
 // addAlternative adds to the error of a typed query the nearest one that [Querier.Preview] does not
-// refuse: the same at the time of a study's files, or else that of the patients of one rule by name.
+// refuse: the same at the time of a study's files or from the start of the proofs, or else that of the patients of one rule by name.
 // It registers nothing. The ledger's follower must be running.
 func (q *Querier) addAlternative(ctx context.Context, ask Request, err error, isDryRun bool) {
 	e, isFailure := errors.AsType[*failure.Error](err)
 	if !isFailure || q.Flags == nil || !ask.HasWindow() {
 		return
 	}
-	if mayLackFiles := hasTooFew(err) || errors.Is(err, failure.ErrNoData); !mayLackFiles && !needsNamedPatients(e) {
+	refusal, _ := e.Kind.(failure.PolicyRefusal)
+	isUnproven := refusal.Rule == "P9" && !q.provenPart(ask).From.IsZero()
+	if mayLackFiles := hasTooFew(err) || errors.Is(err, failure.ErrNoData); !mayLackFiles && !isUnproven && !needsNamedPatients(e) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	locate := q.locateFiles(ctx)
 	files, candidates := locate(ask), ask.byOwnPatients(q.Cluster, q.rules())
-	if !files.From.IsZero() {
+	if !files.From.IsZero() || isUnproven {
 		candidates = slices.Insert(candidates, 0, ask)
 	} else if !needsNamedPatients(e) {
 		return
@@ -39,20 +41,38 @@ func (q *Querier) addAlternative(ctx context.Context, ask Request, err error, is
 	e.Alternative = &failure.Alternative{Files: files}
 	for _, next := range candidates {
 		files := locate(next)
-		if !files.From.IsZero() {
-			next.From, next.To, next.EndsNow = files.From, files.To, false
+		window := cmp.Or(files, q.provenPart(next))
+		if !window.From.IsZero() {
+			next.From, next.To, next.EndsNow = window.From, window.To, false
 		}
 		f, err := q.Preview(ctx, next)
 		if err != nil || f.planned == nil || f.planned.plan.Cost > f.planned.plan.Budget || q.predictUse(f) != nil {
 			continue
 		}
-		e.Alternative = &failure.Alternative{Flags: q.Flags, Files: files, IsAllowed: true, IsAudited: !f.Individual,
+		e.Alternative = &failure.Alternative{Flags: q.Flags, Files: files, Window: window, IsAllowed: true, IsAudited: !f.Individual,
 			IsDryRun: isDryRun, DropsMinimum: next.MinCohort != ask.MinCohort}
 		if len(ask.Patients) == 0 {
 			e.Alternative.Patients = next.Patients
 		}
 		return
 	}
+}
+
+// provenPart returns the part of a request's window, on its grain, in which heartbeats are proven. It is zero if that
+// is all or nothing.
+func (q *Querier) provenPart(ask Request) (part stat.Period) {
+	var proofsFrom uint64
+	q.Ledger.View(func(s *fsm.State) { proofsFrom = s.ProofsFrom() })
+	if ask.Spec.Statistic == stat.Trend {
+		ask, _ = q.resolvePatients(ask) // the request has got past its errors
+	}
+	rule, err := q.setSubject(new(record.Query), ask)
+	_, part.From = q.roundBothWays(unixTime(proofsFrom), rule.Grain)
+	part.To, _ = q.roundBothWays(ask.To, rule.Grain)
+	if err != nil || !ask.From.Before(unixTime(proofsFrom)) || !part.From.Before(part.To) {
+		return stat.Period{}
+	}
+	return part
 }
 
 // needsNamedPatients reports whether a query has failed because the querier has no cohort, or one

@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -107,6 +108,21 @@ func TestARefusedDoctorGetsTheCommandForHerPatients(t *testing.T) {
 			checkError(t, err, tt.code, " --dry-run\n")
 		})
 	}
+}
+
+func TestAWindowBeforeTheProofsGetsItsProvenPart(t *testing.T) {
+	r := newResearch(t, fsmtest.Options{}, careRule("cohorts: [study], patients: ["+patientIDs(12)+"]", ""))
+	ask := r.request(stat.Mean, "", 2)
+	from := ask.From.Add(10 * time.Minute)
+	r.Change(func(l *fsmtest.Ledger) {
+		l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterProofs, Manifest: bytes.Repeat([]byte{7}, 32), System: record.ProofAllIntervals, From: uint64(from.Unix())}))
+		l.KeepCommitments(nil)
+		l.Keygen()
+	})
+	r.q.Flags = failure.Flags{"--stat mean", "--window 2h"}
+	_, err := r.run(t, ask)
+	checkError(t, err, cli.Refused, "P9", "query from the start of the proofs: statnet query --stat mean "+strings.Join(failure.WindowFlags(from, ask.To), " "))
+	r.checkAllowed(t, requestIn(t, err, ask))
 }
 
 func TestAWindowWithoutAStudysFilesGetsTheirTime(t *testing.T) {

@@ -59,8 +59,12 @@ func (w wording) withAlternative(f *failure.Error) wording {
 	}
 	if hasFiles {
 		w.terminal.Cause += "; " + describeFiles(a.Files.From, a.Files.To)
-		flags = append(withoutWindow(flags), failure.WindowFlags(a.Files.From, a.Files.To)...)
 		advice += " at that time"
+	} else if !a.Window.From.IsZero() {
+		advice += " from the start of the proofs"
+	}
+	if !a.Window.From.IsZero() {
+		flags = append(withoutWindow(flags), failure.WindowFlags(a.Window.From, a.Window.To)...)
 	}
 	if a.DropsMinimum {
 		flags, advice = without(flags, "--min-cohort"), advice+", without --min-cohort"
