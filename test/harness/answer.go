@@ -20,6 +20,7 @@ type Answer struct {
 		Label string  `json:"label"`
 		Value float64 `json:"value"`
 	} `json:"also"`
+	All      struct{ Variance float64 } `json:"all_intervals"`
 	Gateways struct {
 		Asked, Included int
 		Excluded        []struct{ ID, Reason string }

@@ -51,7 +51,7 @@ func TestReceiptsWithKeysStayVerifiable(t *testing.T) {
 			"ok  result: patients of rr has the figures of 10 patients in result.json, for cohort all, "}},
 		{provenStudy, "receipt-course.tar", "dr-a", "rr_rmssd", []string{fourEpochs, trend}},
 		{datedStudy, "receipt-variance.tar", "dr-a", "sum_of_squared_differences", []string{sumProofs, fourEpochs,
-			"ok  result: variance of rr is 2411.724608 ms2, variance of all intervals is 7382.461673 ms2, " +
+			"ok  result: variance of all intervals is 7382.461673 ms2, variance without irregular beats is 2411.724608 ms2, " +
 				"RMSSD of all intervals is 129.974774 ms, for 2 patients (p-0001, p-0003), "}},
 		{datedStudy, "receipt-patients.tar", "res", "sd", []string{sumProofs, "ok  epochs: all 20 proofs verified again",
 			"ok  result: patients of rr has the figures of 10 patients in result.json, for cohort all, "}},

@@ -141,10 +141,10 @@ func TestNinePatientsOnElevenMachines(t *testing.T) {
 	}
 	doctor.acceptTestKeys("node")
 	coordinator.shows("ready:")
-	coordinator.output("statnet ceremony run " + keys + " --since 1d --config ward/operator/node.yaml")
+	coordinator.output("statnet ceremony run " + keys + " --since 2d --config ward/operator/node.yaml")
 
 	const options = " --window 24h --config node/node.yaml"
-	checkSums := func(statistic string, inFiles map[string]string) {
+	checkSums := func(statistic string, inFiles map[string]string) harness.Answer {
 		got := doctor.wholeResult("statnet query --stat " + statistic + options)
 		must.Equal(t, got.Verification.Status+", "+got.Verification.Keys, "verified, INSECURE TEST KEYS")
 		got.Of(t, 3, 9)
@@ -155,9 +155,10 @@ func TestNinePatientsOnElevenMachines(t *testing.T) {
 			}
 			must.Equal(t, got.Sum(t, name), sum)
 		}
+		return got
 	}
 	ofVariance := map[string]string{"count": "n", "sum": "sum", "sum_squares": "sumsq"}
-	checkSums("variance", ofVariance)
+	checkVariances(t, checkSums("variance", ofVariance), want)
 	checkSums("summary", map[string]string{"pairs": "m", "sum_squared_differences": "sumdsq", "nn50": "nn50"})
 	checkRows(t, doctor.output("statnet query --stat trend"+options), want)
 	must.Contains(t, coordinator.output("statnet status --config ward/operator/node.yaml"), "nodes are healthy")
@@ -183,7 +184,18 @@ func (p *party) wholeResult(query string) (got harness.Answer) {
 	return got
 }
 
-var rowPattern = regexp.MustCompile(`(?m)^(p-\d+) +(\d+)/min +([\d\x{202f}]+) ms²$`)
+// checkVariances compares both variances of a result with those of the pooled files.
+func checkVariances(t *testing.T, got harness.Answer, want map[string]fileFigures) {
+	var accepted, all harness.Totals
+	for _, f := range want {
+		accepted.Count, accepted.Sum, accepted.SumSquares = accepted.Count+f.Sums["n"], accepted.Sum+f.Sums["sum"], accepted.SumSquares+f.Sums["sumsq"]
+		all.Count, all.Sum, all.SumSquares = all.Count+int64(f.All["count"]), all.Sum+int64(f.All["sum"]), all.SumSquares+int64(f.All["sum_of_squares"])
+	}
+	must.Equal(t, harness.Near(harness.Decode[float64](t, string(got.Value)), accepted.Variance()), true)
+	must.Equal(t, harness.Near(got.All.Variance, all.Variance()), true)
+}
+
+var rowPattern = regexp.MustCompile(`(?m)^(p-\d+) +(\d+)/min +([\d\x{202f}]+) ms²(, unreliable)?$`)
 
 // checkRows compares each patient's heart rate and variance in a printed trend with those of her file. A query
 // divides the beats by the observed time, and `ecg hrv` by the intervals, so a rate can round the other way.

@@ -150,7 +150,7 @@ func (p *party) filesWith(text string) map[string]string {
 func (p *party) restore(paper, holder string) {
 	remedy := remedyPattern.FindStringSubmatch(paper)
 	testkit.Write(p.t, filepath.Join(p.dir, filepath.Base(remedy[1])), string(testkit.Read(p.t, filepath.Join(holder, remedy[1]))))
-	p.start(remedy[2])
+	p.start(strings.TrimPrefix(remedy[2], "sudo "))
 	_, err := io.WriteString(p.keyboard, passphrasePattern.FindStringSubmatch(paper)[1]+"\n")
 	must.OK(p.t, err)
 }
