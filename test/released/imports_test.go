@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"statnet/config"
+	"statnet/ecg"
 	"statnet/roles/gateway/intake"
 	"statnet/store"
 	"statnet/test/level"
@@ -55,6 +56,7 @@ func (closedStudy) IsStudy() bool                                      { return 
 func (closedStudy) IsUnprovable(context.Context, string) (bool, error) { return false, nil }
 func (closedStudy) Inspect(string) (int64, bool, error)                { return 0, true, nil }
 func (closedStudy) Patients() ([]string, error)                        { return nil, nil }
+func (closedStudy) EachBeat(string, func(ecg.Beat) error) error        { return nil }
 func (closedStudy) Replace(string, int64, []store.PatientBatch) error  { return errors.ErrUnsupported }
 
 func (closedStudy) Admit(context.Context, string) (intake.Room, error) {

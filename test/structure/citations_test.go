@@ -30,7 +30,7 @@ var (
 )
 
 // notCitations lists code spans that look like a Go name or a repository path but are examples.
-var notCitations = []string{"AFib", "HeartyPatch", "Monday", "RRI_Time", "Vorhofflimmern", "ecg/DAY/TIME.csv", "compare.py"}
+var notCitations = []string{"AFib", "ConnectionSupervisionTimeout", "HeartyPatch", "Monday", "RRI_Time", "Vorhofflimmern", "ecg/DAY/TIME.csv", "compare.py"}
 
 // TestCitedNamesExist checks the repository paths and Go identifiers in the code spans of every
 // page. It skips the changelog, which names things that have since been removed.
