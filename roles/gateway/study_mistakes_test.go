@@ -3,6 +3,7 @@ package gateway
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,23 +42,27 @@ func TestACopyOfAnotherPatientsFileReplacesNothing(t *testing.T) {
 	}
 }
 
-func TestAnEditedCopyOfAFileThatIsGoneCountsOnce(t *testing.T) {
+func TestAnEditedCopyOfAFileCountsOnce(t *testing.T) {
 	level.SkipIfQuick(t)
-	inHospital(t, false, func(h *hospital) {
-		h.write(second, beatsAt120)
-		h.up()
-		former := h.sources[second].File
-		testkit.Write(h.t, h.sources[patient].File, string(testkit.Read(h.t, former))+"\n")
-		must.OK(h.t, os.Remove(former))
-		h.up()
-		must.Contains(h.t, h.state(patient).State, "failed: the file is also the recording of p-0002")
-		delete(h.sources, second)
-		h.up()
-		h.expectBeats(patient, beatsAt120)
-		_, isStored, err := h.Store.LastBeat(second)
-		must.OK(h.t, err)
-		must.Equal(h.t, isStored, false)
-	})
+	for _, isGone := range []bool{false, true} {
+		inHospital(t, false, func(h *hospital) {
+			original := testkit.Write(h.t, h.sources[second].File, "RR (ms)\n"+strings.Repeat("490\n492\n494\n496\n498\n502\n504\n506\n508\n510\n", 100))
+			h.up()
+			testkit.Write(h.t, h.sources[patient].File, string(testkit.Read(h.t, original))+"\n")
+			if isGone {
+				must.OK(h.t, os.Remove(original))
+			}
+			h.up()
+			must.Contains(h.t, h.state(patient).State, "failed: the file is also the recording of p-0002")
+			h.expectBeats(second, 1002)
+			delete(h.sources, second)
+			h.up()
+			h.expectBeats(patient, 1002)
+			_, isStored, err := h.Store.LastBeat(second)
+			must.OK(h.t, err)
+			must.Equal(h.t, isStored, false)
+		})
+	}
 }
 
 func TestSwappedFilesAreCorrected(t *testing.T) {
