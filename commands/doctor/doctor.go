@@ -67,7 +67,7 @@ func New(node *config.Node, cluster *config.Cluster) *Doctor {
 // Examine runs every check and returns the lines in a fixed order.
 func (d *Doctor) Examine(ctx context.Context) []Line {
 	lines := []Line{{OK, "configuration", d.Node.File + ", role " + d.Node.Role, ""}, d.checkKeys(), d.checkFiles(), d.checkCertificate(), d.checkClock(ctx), d.checkDisk()}
-	lines = slices.Concat(lines, d.checkQuotas(), d.checkDivergence(), d.checkDatabases(), d.checkWordSize(), d.checkLedgerSize(), d.checkJournal(), d.checkHostNames(), d.checkPorts(ctx))
+	lines = slices.Concat(lines, d.checkStreams(ctx), d.checkQuotas(), d.checkDivergence(), d.checkDatabases(), d.checkWordSize(), d.checkLedgerSize(), d.checkJournal(), d.checkHostNames(), d.checkPorts(ctx))
 	lines = append(lines, d.checkConnections(ctx)...)
 	if d.countRadioPatches() > 0 {
 		lines = append(lines, d.checkBluetooth(ctx)...)

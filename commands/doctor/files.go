@@ -58,6 +58,9 @@ func (d *Doctor) checkFiles() Line {
 		names = append(names, d.Node.Proofs.Manifest)
 	}
 	for _, p := range d.Node.Patches {
+		if p.Source.IsStream() { // see [Doctor.checkStreams]
+			continue
+		}
 		name := p.Source.File
 		if _, err := os.Stat(name + ".hea"); name != "" && err == nil { // a WFDB record is named without extension
 			name += ".hea"

@@ -30,6 +30,7 @@ type Erased struct {
 	Former   []FormerDeposits     `json:"former_deposits,omitempty"`   // which are not erased
 	Files    []gateway.BackupFile `json:"backup_files,omitempty"`      // likewise
 	Holders  []FormerHolder       `json:"former_holders,omitempty"`    // likewise
+	Sources  []string             `json:"source_files,omitempty"`      // likewise: those of her streams and imports
 	Patches  []string             `json:"removed_patches"`
 	Bonds    []string             `json:"removed_bonds"`
 	Gateways []Holding            `json:"gateways"`
@@ -86,6 +87,11 @@ func describeFile(f gateway.BackupFile, patient string) string {
 		cli.QuotePath(f.Path), f.At.Format(time.RFC3339), verb, patient)
 }
 
+// describeSource says how a patient leaves the file of a stream or an import.
+func describeSource(file, patient string) string {
+	return cli.QuotePath(file) + ", from which " + patient + " was recorded. Stop any program that writes to it, and delete it and its copies"
+}
+
 func (e eraser) patches() []config.Patch {
 	return slices.DeleteFunc(slices.Clone(e.node.Patches), func(p config.Patch) bool { return p.Patient != e.patient })
 }
@@ -102,6 +108,9 @@ func (e eraser) preview(w whereabouts) error {
 	}
 	for _, p := range e.patches() {
 		cause += "; " + p.ID + " would be removed from " + e.node.File
+		if p.Source.File != "" {
+			fmt.Fprintln(e.progress, "warning: not erased: "+describeSource(p.Source.File, e.patient))
+		}
 	}
 	if others := w.others(); len(others) > 0 {
 		cause += "; other gateways that have held the patient: " + strings.Join(others, ", ")
@@ -120,6 +129,7 @@ func (e eraser) run(ctx context.Context, w whereabouts) (Erased, error) {
 	}
 	for _, p := range e.patches() {
 		out.Patches = append(out.Patches, p.ID)
+		out.addSource(p.Source.File)
 	}
 	if err := e.removePatches(ctx); err != nil {
 		return out, err
@@ -130,6 +140,7 @@ func (e eraser) run(ctx context.Context, w whereabouts) (Erased, error) {
 		}
 	}
 	erasure, err := e.eraseRecords(ctx)
+	out.addSource(erasure.Stream)
 	if out.Deleted = erasure.Found; err != nil {
 		return out, err
 	}
@@ -214,6 +225,12 @@ func (e eraser) eraseRecords(ctx context.Context) (gateway.Erasure, error) {
 	}
 }
 
+func (r *Erased) addSource(file string) {
+	if file != "" && !slices.Contains(r.Sources, file) {
+		r.Sources = append(r.Sources, file)
+	}
+}
+
 // lines returns the result as text for the terminal.
 func (r Erased) lines() []string {
 	lines := []string{"deleted: everything that this gateway has recorded of " + r.Patient}
@@ -231,6 +248,9 @@ func (r Erased) lines() []string {
 	}
 	for _, f := range r.Files {
 		lines = append(lines, "not erased: "+describeFile(f, r.Patient))
+	}
+	for _, file := range r.Sources {
+		lines = append(lines, "not erased: "+describeSource(file, r.Patient))
 	}
 	for _, id := range r.Patches {
 		lines = append(lines, "removed from node.yaml: "+id)

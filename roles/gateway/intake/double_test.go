@@ -3,6 +3,8 @@ package intake
 import (
 	"context"
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -101,6 +103,12 @@ func (m *memory) Forget(patient string) error {
 	delete(m.state, patient)
 	delete(m.closed, patient)
 	return err
+}
+
+func (m *memory) Patients() ([]string, error) {
+	unlock, err := m.call("Patients")
+	defer unlock()
+	return slices.Collect(maps.Keys(m.state)), err
 }
 
 func (m *memory) State(patient string) ([]byte, error) {

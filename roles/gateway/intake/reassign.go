@@ -200,11 +200,7 @@ func (s *supervisor) replaceBrokenSources(ctx context.Context) error {
 	if !slices.ContainsFunc(s.patches, s.isRepaired) {
 		return nil
 	}
-	var same []config.Patch
-	for _, p := range s.patches {
-		same = append(same, p.Patch)
-	}
-	return s.applyChange(ctx, same)
+	return s.applyChange(ctx, s.configured())
 }
 
 // isRepaired reports whether a patch has a [brokenSource], although its source can be built now.
