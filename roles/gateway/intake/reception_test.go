@@ -33,14 +33,14 @@ func statnetPatches(n int) (patches []config.Patch) {
 }
 
 // hubOf is the hub of some patches, with a clock that stands still.
-func hubOf(t *testing.T, patches ...config.Patch) *hub {
+func hubOf(t testing.TB, patches ...config.Patch) *hub {
 	t.Helper()
 	c, err := New(Config{Patches: patches, Clock: testClock{}, Log: slog.New(slog.DiscardHandler)})
 	must.OK(t, err)
 	return c.hub
 }
 
-func radioOf(t *testing.T, profile string) *radioSource {
+func radioOf(t testing.TB, profile string) *radioSource {
 	t.Helper()
 	return hubOf(t, radioPatch("a", "c0:00:00:00:00:01", profile)).patches[0]
 }
@@ -51,7 +51,7 @@ type heart struct {
 	n   int // frames so far
 }
 
-func newHeart(t *testing.T) *heart {
+func newHeart(t testing.TB) *heart {
 	t.Helper()
 	gen, err := synth.New(synth.Config{RateMilliHz: 250_000, Seed: 7})
 	must.OK(t, err)

@@ -33,6 +33,7 @@ type pacer struct {
 	total    time.Duration
 	origin   time.Time // of the lines that were released last; zero if lines were skipped since
 	afterGap bool      // the held lines do not return to it
+	mismatch error     // for which lines were skipped since
 }
 
 type heldLine struct {
@@ -81,8 +82,8 @@ func (p *pacer) decide() (out []Line) {
 	case p.continues(origin):
 		first = 0
 	case p.rateHz != 0 && all[last].At.Sub(all[first].At) < window:
-		p.skip(last+1, p.describeMismatch(all))
-		p.origin = time.Time{}
+		p.origin, p.mismatch = time.Time{}, p.describeMismatch(all)
+		p.skip(last+1, p.mismatch)
 		return nil
 	default: // the loss may lie anywhere among the late lines at the start; a few of them are no fault of the writer
 		if all[0].origin.Sub(origin) > 2*intervalTolerance {
@@ -92,6 +93,7 @@ func (p *pacer) decide() (out []Line) {
 	}
 	released := all[first : last+1]
 	p.origin = earliest(released[slices.IndexFunc(released, func(l heldLine) bool { return all[last].At.Sub(l.At) <= window }):])
+	p.mismatch = nil
 	for _, l := range released {
 		l.At = l.At.Add(origin.Sub(l.origin))
 		out = append(out, l.Line)
@@ -118,6 +120,8 @@ func (p *pacer) describeMismatch(lines []heldLine) error {
 	switch covered := elapsed - last.origin.Sub(first.origin); {
 	case p.rateHz == 0:
 		return ErrTooManyValues
+	case elapsed < window && p.mismatch != nil:
+		return p.mismatch
 	case elapsed < window:
 		return fmt.Errorf("its signal lasted under %s, which is too short to check rate_hz", window)
 	default:

@@ -66,6 +66,7 @@ func NewReader(cfg Config) *Reader {
 
 // Poll reads to the end of a file, or a pipe for at most wait, and passes on the lines that can be dated.
 func (r *Reader) Poll(ctx context.Context, wait time.Duration, put func([]Line) error) error {
+	defer func() { r.mark.Position = r.file.at }() // it may have passed the rest of a long line
 	return r.file.poll(wait, func(text []byte) error {
 		before := r.mark
 		r.mark.Position = r.file.at
