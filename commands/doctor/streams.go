@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -50,7 +51,7 @@ func (d *Doctor) checkStream(ctx context.Context, p config.Patch) (level Level, 
 		return OK, "the gateway can read it; statnet status --patches shows whether lines come", ""
 	case d.system:
 		return Fail, "the service, which runs as " + serviceUser + ", cannot read it",
-			"sudo chgrp " + serviceUser + " " + cli.QuotePath(filepath.Dir(file)) + " " + cli.QuotePath(file) + ", and then sudo chmod g+rX on both; or " + move
+			fmt.Sprintf("sudo chgrp %s %s && sudo chmod g+r %[2]s; or, if its folder is closed to the service, %s", serviceUser, cli.QuotePath(file), move)
 	}
 	return Fail, "this user cannot read it", "run this as the gateway's user, or let that user read it"
 }

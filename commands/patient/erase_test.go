@@ -198,3 +198,15 @@ func TestEraseNamesTheFormerHolders(t *testing.T) {
 		must.ContainsIf(t, out, "verifier/v3", isOff)
 	}
 }
+
+// The stream's entry has left node.yaml, so only the store knows its file.
+func TestEraseNamesTheFileOfAStream(t *testing.T) {
+	w := running(t)
+	recorded(t, w, "p-0009")
+	st := opened(t, w)
+	_, err := st.Append(store.Batch{"p-0009": {State: []byte(`{"kind":"stream","stream":{"file":"/var/spool/statnet/p-0009"}}`)}})
+	must.OK(t, errors.Join(err, st.Close()))
+	out, err := run(t, w, "erase", "p-0009", "--yes")
+	must.OK(t, err)
+	must.Contains(t, out, "not erased: /var/spool/statnet/p-0009, from which p-0009 was recorded")
+}

@@ -283,3 +283,14 @@ func TestAGatewayOfFilesReturnsToItsStudyWithItsRecordings(t *testing.T) {
 		requireNamed()
 	}
 }
+
+func TestABackupHasNoStream(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{"record", "record.1", "record-20270109.gz", "record.key"} {
+		testkit.Write(t, filepath.Join(dir, name), "x")
+	}
+	files, err := identityOf(&config.Node{Dir: dir, Patches: []config.Patch{{Source: config.Source{Kind: config.SourceStream, File: filepath.Join(dir, "record")}}}})
+	must.OK(t, err)
+	must.Equal(t, len(files), 1)
+	must.Equal(t, files[0].Name, "record.key")
+}

@@ -17,6 +17,8 @@ package=$(realpath "$1") manual=$(realpath "$2")
 names=(home gw-1 gw-2 dr-a ${long:+gw-3 s4 s5 v5 v6 v7})
 # shellcheck source=test/quickstart/ward.sh
 . "$(dirname "$0")/ward.sh"
+# shellcheck source=test/quickstart/stream.sh
+. "$(dirname "$0")/stream.sh"
 
 running() { inside home systemctl list-units --state running --no-legend 'statnet-ward-*' | wc -l; }
 
@@ -165,6 +167,7 @@ on home "sudo dpkg --install statnet_any.deb && sudo statnet up" > /dev/null
 if [ -z "$long" ]; then
 	same_numbers checked
 	lend_straps
+	record_from_pipe gw-2 p-0004
 	step "all as the manual says"
 	exit
 fi
