@@ -16,6 +16,7 @@ func TestEveryKeyOfAPatchSurvivesItsText(t *testing.T) {
 		{ID: "b", Patient: "p-2", Source: Source{Kind: SourceSynth, RateHz: 130, Rhythm: "af", Seed: 1 << 63, History: Duration(90 * time.Minute), Live: true, Start: start}},
 		{ID: "c", Patient: "p-3", Source: Source{Kind: SourceWFDB, File: `ecg/ü "1", #2`, Signal: 1, Start: start}},
 		{ID: "d", Patient: "p-4", Source: Source{Kind: SourceRR, File: "rr.csv", Content: "rr", Column: "2", Unit: "1/1024s"}},
+		{ID: "e", Patient: "p-5", Source: Source{Kind: SourceStream, File: "p-5.log", Content: "ecg", RateHz: 250, Delay: Duration(20 * time.Second)}},
 	}
 	got, err := ParsePatches(FormatPatches(want))
 	must.OK(t, err)

@@ -5,9 +5,9 @@
 record_from_pipe() {
 	local page=${manual%/*}/reference/patches.md entry pipe=/var/spool/statnet/$2
 	step "an installed gateway records from a pipe"
-	entry=$(grep '^- {.*kind: stream' "$page" | sed "s/p-0001/$2/g; s/content: ecg, rate_hz: 250/content: rr/")
+	entry=$(grep -o '{id.*kind: stream.*' "$page" | sed "s/p-0001/$2/g; s/content: ecg, rate_hz: 250/content: rr/")
 	on "$1" "$(manual=$page block Streams 2 | sed "s/p-0001/$2/")"
-	inside "$1" sed -i "/patient: \"\\?$2/c\\  $entry" /etc/statnet/node.yaml
+	inside "$1" sed -i "s|{id.*$2.*|$entry|" /etc/statnet/node.yaml
 	on "$1" "$(manual=$page block Streams 3)" > "$base/said" || fail "$(cat "$base/said")"
 	says 'OK .*stream of bed-1'
 	on "$1" "echo \$EPOCHREALTIME 801 802 803 804 805 806 1<> $pipe; timeout 60 sh -c 'echo > $pipe'"
@@ -17,7 +17,7 @@ record_from_pipe() {
 	step "doctor names the streams that the service cannot read"
 	on "$1" "chmod 600 $pipe"
 	refused 7 on "$1" "sudo statnet doctor"
-	on "$1" "$(says '^next: .*chgrp' | sed 's/^next: *//; s/; or .*//')"
+	on "$1" "$(says '^next: .*chgrp' | sed 's/^next: *//; s/; or, .*//')"
 	on "$1" "sudo statnet doctor" > "$base/said" || fail "$(cat "$base/said")"
 	inside "$1" sed -i "s|$pipe|/home/ada/pipe|" /etc/statnet/node.yaml
 	refused 7 on "$1" "mkfifo -m 644 pipe; sudo statnet doctor"

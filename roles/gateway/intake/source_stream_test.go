@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"log/slog"
@@ -537,4 +538,31 @@ func BenchmarkAnHourOfECG(b *testing.B) {
 			must.Equal(b, beats > 3000, true)
 		}
 	})
+}
+
+// BenchmarkAStartBesideALog restarts a stream beside a log that it has read, and beside one in which it must search.
+func BenchmarkAStartBesideALog(b *testing.B) {
+	hour, clock := []byte(textOf(ecgLines(b, 250, 16, 3600))), testClock{}
+	c, err := New(Config{Store: newMemory(), Clock: clock, Log: slog.New(slog.DiscardHandler)})
+	must.OK(b, err)
+	for _, size := range []int{0, 1 << 30} {
+		p := streamPatch(b, 250)
+		testkit.Write(b, p.Source.File, bytes.Repeat(hour, (size+len(hour)-1)/len(hour)))
+		unread := sourceState{Kind: config.SourceStream, Until: clock.Now().UnixMicro()}.bytes()
+		start := func(state []byte) (stored []byte) {
+			run, err := c.newStreamSource(p).resume(state, func(batch store.PatientBatch) error { stored = batch.State; return nil })
+			must.OK(b, err)
+			defer run.reader.Close()
+			must.OK(b, run.poll(b.Context(), 0))
+			return stored
+		}
+		for name, state := range map[string][]byte{"unread": unread, "read": start(unread)} {
+			b.Run(fmt.Sprintf("%dMiB/%s", size>>20, name), func(b *testing.B) {
+				before := testkit.LiveHeap()
+				for b.Loop() {
+					b.ReportMetric(float64(testkit.PeakMemory(func() { start(state) })-before)/1e6, "peak-MB")
+				}
+			})
+		}
+	}
 }
