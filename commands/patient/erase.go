@@ -129,7 +129,7 @@ func (e eraser) run(ctx context.Context, w whereabouts) (Erased, error) {
 	}
 	for _, p := range e.patches() {
 		out.Patches = append(out.Patches, p.ID)
-		out.addSource(p.Source.File)
+		out.addSources(p.Source.File)
 	}
 	if err := e.removePatches(ctx); err != nil {
 		return out, err
@@ -140,7 +140,7 @@ func (e eraser) run(ctx context.Context, w whereabouts) (Erased, error) {
 		}
 	}
 	erasure, err := e.eraseRecords(ctx)
-	out.addSource(erasure.Stream)
+	out.addSources(erasure.Streams...)
 	if out.Deleted = erasure.Found; err != nil {
 		return out, err
 	}
@@ -225,9 +225,11 @@ func (e eraser) eraseRecords(ctx context.Context) (gateway.Erasure, error) {
 	}
 }
 
-func (r *Erased) addSource(file string) {
-	if file != "" && !slices.Contains(r.Sources, file) {
-		r.Sources = append(r.Sources, file)
+func (r *Erased) addSources(files ...string) {
+	for _, file := range files {
+		if file != "" && !slices.Contains(r.Sources, file) {
+			r.Sources = append(r.Sources, file)
+		}
 	}
 }
 

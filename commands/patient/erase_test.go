@@ -204,9 +204,9 @@ func TestEraseNamesTheFileOfAStream(t *testing.T) {
 	w := running(t)
 	recorded(t, w, "p-0009")
 	st := opened(t, w)
-	_, err := st.Append(store.Batch{"p-0009": {State: []byte(`{"kind":"stream","stream":{"file":"/var/spool/statnet/p-0009"}}`)}})
+	_, err := st.Append(store.Batch{"p-0009": {State: []byte(`{"kind":"stream","streams":["/var/spool/statnet/p-0009","/var/spool/statnet/bed-2"]}`)}})
 	must.OK(t, errors.Join(err, st.Close()))
 	out, err := run(t, w, "erase", "p-0009", "--yes")
 	must.OK(t, err)
-	must.Contains(t, out, "not erased: /var/spool/statnet/p-0009, from which p-0009 was recorded")
+	must.Contains(t, out, "not erased: /var/spool/statnet/p-0009, from which p-0009 was recorded", "bed-2")
 }

@@ -145,7 +145,7 @@ func eraseStopped(ctx context.Context, st *store.Store, id string, until int64) 
 	if err != nil || e.Pending != "" {
 		return e, err
 	}
-	e.Stream = gateway.StreamOf(st, id)
+	e.Streams = gateway.StreamsOf(st, id)
 	if e.Found, err = st.BeginErasure(id, until); err != nil {
 		return e, err
 	}

@@ -14,9 +14,9 @@ import (
 
 // Erasure is the result of one attempt to erase a patient.
 type Erasure struct {
-	Pending string // what the erasure is waiting for; empty if the patient is erased
-	Found   bool   // the store had records of the patient
-	Stream  string // the file of the stream from which the last of them came, if any
+	Pending string   // what the erasure is waiting for; empty if the patient is erased
+	Found   bool     // the store had records of the patient
+	Streams []string // the files of her streams
 }
 
 // Values of [Erasure.Pending].
@@ -63,16 +63,16 @@ func (g *Gateway) beginErasure(m member) (e Erasure, err error) {
 	}
 	var until int64
 	g.Ledger.View(func(s *fsm.State) { until = EndOfStays(s, g.Config.ID, m.id) })
-	e.Stream = StreamOf(g.Store, m.id)
+	e.Streams = StreamsOf(g.Store, m.id)
 	e.Found, err = g.Store.BeginErasure(m.id, until)
 	g.committer.forgetPatient(m.id)
 	return e, err
 }
 
-// StreamOf returns the file of the stream that recorded a patient last, or "".
-func StreamOf(st *store.Store, patient string) string {
+// StreamsOf returns the files of the streams that have recorded a patient.
+func StreamsOf(st *store.Store, patient string) []string {
 	state, _ := st.State(patient) // damage must not prevent an erasure
-	return intake.StreamFile(state)
+	return intake.StreamFiles(state)
 }
 
 // pendingWork describes the work that still needs a departed patient's records, or returns "".

@@ -83,3 +83,12 @@ func TestPatchMetrics(t *testing.T) {
 		t.Errorf("figures = %v, want %v", got, want)
 	}
 }
+
+// A stream of intervals has a frame for each heartbeat.
+func TestNoMetricCountsTheFramesOfAStream(t *testing.T) {
+	for _, s := range linkMetrics("a", intake.LinkStatus{Stream: true, Counts: ble.Counts{Frames: 604}}) {
+		if s.Value == 604 {
+			t.Errorf("%s counts them", s.Name)
+		}
+	}
+}

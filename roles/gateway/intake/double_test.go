@@ -34,7 +34,8 @@ type memory struct {
 	segs    map[string][]store.Segment
 	state   map[string][]byte
 	closed  map[string]int64 // epochs before it are closed
-	late    int              // of Total
+	erased  []string
+	late    int // of Total
 	fail    map[string]error
 }
 
@@ -97,6 +98,7 @@ func (m *memory) Run(ctx context.Context) error {
 func (m *memory) Forget(patient string) error {
 	unlock, err := m.call("Forget")
 	defer unlock()
+	m.erased = append(m.erased, patient)
 	delete(m.beats, patient)
 	delete(m.gaps, patient)
 	delete(m.segs, patient)
@@ -108,7 +110,16 @@ func (m *memory) Forget(patient string) error {
 func (m *memory) Patients() ([]string, error) {
 	unlock, err := m.call("Patients")
 	defer unlock()
-	return slices.Collect(maps.Keys(m.state)), err
+	return slices.AppendSeq(slices.Clone(m.erased), maps.Keys(m.state)), err
+}
+
+func (m *memory) Absent(patient string) (a store.Absent, err error) {
+	unlock, err := m.call("Absent")
+	defer unlock()
+	if slices.Contains(m.erased, patient) {
+		a.Erased = 1
+	}
+	return a, err
 }
 
 func (m *memory) State(patient string) ([]byte, error) {

@@ -12,5 +12,5 @@ func Rewound(state []byte, k int64) (rewound []byte, isDated bool) {
 	}
 	was, _ := readState(kind, state) // an unreadable state starts afresh
 	was.Stream.Newest = 0
-	return sourceState{Kind: kind, Until: k * microsPerEpoch, Done: was.Done, Run: was.Run, Live: was.Live, Stream: was.Stream}.bytes(), true
+	return sourceState{Kind: kind, Until: k * microsPerEpoch, Done: was.Done, Run: was.Run, Live: was.Live, Stream: was.Stream, Streams: was.Streams}.bytes(), true
 }

@@ -22,6 +22,9 @@ const (
 	// streamGrace is how late a line may be beyond its stream's delay: the watermark trails the clock by that much.
 	streamGrace = Delay + frameDelay
 
+	// longestPause is how long a stream of intervals may be silent while one is under way.
+	longestPause = 30 * time.Second
+
 	// streamRetry is the delay before a failed stream is opened again. Its state says "every minute" all the same,
 	// because statnet 0.12 matches that text.
 	streamRetry = 2 * time.Second
@@ -94,9 +97,10 @@ func (s *streamSource) resume(state []byte, put func(store.PatientBatch) error) 
 		return nil, err
 	}
 	c, run := s.collector, &streamRun{streamSource: s, put: put}
-	if run.isTakenOver, err = c.hasReadForOther(s.patch, st.Until); err != nil {
+	if run.isTakenOver, err = c.mayHaveOthersLines(s.patch, st); err != nil {
 		return nil, err
 	}
+	st.Streams = append(slices.DeleteFunc(st.Streams, func(f string) bool { return f == s.patch.Source.File }), s.patch.Source.File)
 	if run.reception, err = s.link.newReception(st); err != nil {
 		return nil, err
 	}
@@ -107,14 +111,26 @@ func (s *streamSource) resume(state []byte, put func(store.PatientBatch) error) 
 	return run, nil
 }
 
-// hasReadForOther reports whether a patch's file was another patient's stream after some time. Its lines are hers.
-func (c *Collector) hasReadForOther(p config.Patch, after int64) (bool, error) {
+// mayHaveOthersLines reports whether a patch's file may hold the lines of a former patient. A file can be renamed, and an
+// erasure forgets its name, so that is so of every new stream once any patient has left a stream's file or was erased.
+func (c *Collector) mayHaveOthersLines(p config.Patch, own sourceState) (bool, error) {
 	patients, err := c.cfg.Store.Patients()
+	isNew := !own.follows(p.Source.File)
 	return slices.ContainsFunc(patients, func(other string) bool {
-		state, _ := c.cfg.Store.State(other) // her own source reports damage
+		absent, _ := c.cfg.Store.Absent(other) // her own source reports damage
+		state, _ := c.cfg.Store.State(other)
 		hers, _ := readState(config.SourceStream, state)
-		return other != p.Patient && hers.Stream.File == p.Source.File && hers.Until > after
+		present, _ := c.sourceOf(other)
+		hasLeft := func(file string) bool {
+			return other != p.Patient && (file != present.File || c.State(other) != Running)
+		}
+		return isNew && (absent.Erased != 0 || slices.ContainsFunc(hers.Streams, hasLeft)) || hers.follows(p.Source.File) && hers.Until > own.Until
 	}), err
+}
+
+// follows reports whether the state is that of a stream with this file.
+func (s sourceState) follows(file string) bool {
+	return s.Kind == config.SourceStream && len(s.Streams) > 0 && s.Streams[len(s.Streams)-1] == file
 }
 
 func (s *streamSource) addStatus(st *PatchStatus) {
@@ -143,7 +159,7 @@ type streamRun struct {
 	*reception
 	reader      *stream.Reader
 	put         func(store.PatientBatch) error
-	isTakenOver bool // from another patient, so that the backlog is not to be read
+	isTakenOver bool // the backlog is not to be read; see [Collector.mayHaveOthersLines]
 	hasFlushed  bool
 }
 
@@ -159,8 +175,14 @@ func (r *streamRun) poll(ctx context.Context, wait time.Duration) error {
 	if r.isTakenOver = false; err != nil {
 		return err
 	}
-	due := present.Add(-r.patch.Source.Delay.Std())
-	if due.Sub(r.reader.Newest()) > streamGrace {
+	if r.reader.Newest().After(newest) && r.link.linkStatus().Unreadable == 0 { // its first lines are still held
+		r.noteData()
+	}
+	due, silence := present.Add(-r.patch.Source.Delay.Std()), streamGrace
+	if r.pulse != nil {
+		silence = longestPause
+	}
+	if due.Sub(r.reader.Newest()) > silence {
 		if r.reader.Newest().Sub(newest) > frameDelay { // the writer of a pipe is catching up
 			return r.advance(time.Time{})
 		}
@@ -198,7 +220,7 @@ func (r *streamRun) feed(lines []stream.Line) error {
 		case err != nil:
 			r.countSkipped(1, err)
 		case lead > frameDelay:
-			r.countSkipped(1, stream.ErrTooManyValues)
+			r.countSkipped(1, errors.New("the values add up to more time than has passed; write each once, and intervals in ms"))
 		default:
 			r.takeLine(l)
 			r.noteData()
@@ -209,7 +231,7 @@ func (r *streamRun) feed(lines []stream.Line) error {
 
 func (r *streamRun) countSkipped(lines int, cause error) {
 	if r.isTakenOver {
-		cause = errors.New("the file was another patient's until now")
+		cause = errors.New("it was in the file before this stream began, and may be a former patient's")
 	}
 	r.link.updateStatus(func(st *LinkStatus) { st.Unreadable, st.Cause = st.Unreadable+uint64(lines), cause.Error() })
 }

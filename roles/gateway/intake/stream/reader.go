@@ -20,16 +20,10 @@ import (
 // maxLead is how far a line may lie in the future.
 const maxLead = time.Minute
 
-var (
-	// ErrTooManyValues is the cause for skipping lines whose values would lie in the future.
-	ErrTooManyValues = errors.New("the values add up to more time than has passed; write each once, and intervals in ms")
-
-	errRepeated = errors.New("it repeats an earlier line, or is dated before one")
-)
+var errRepeated = errors.New("it repeats an earlier line, or is dated before one")
 
 // Mark is the point from which a reader resumes. It is stored, so its JSON keys must not change.
 type Mark struct {
-	File     string   `json:"file"`
 	Position Position `json:"position"`
 	Newest   int64    `json:"newest"`            // the time of the newest line, in Unix microseconds
 	Heading  uint32   `json:"heading,omitempty"` // its checksum
@@ -53,13 +47,12 @@ type Reader struct {
 	file   follower
 	pacer  pacer
 	mark   Mark            // after the last line
-	seen   map[uint32]bool // the checksums of the lines with the newest time; nil if they are unknown
+	seen   map[uint32]bool // the checksums of the lines with the newest time; nil if all such lines are repeated
 	isLost bool            // a line with a time was skipped since the last one
 }
 
 // NewReader returns a reader that opens its file at the first [Reader.Poll].
 func NewReader(cfg Config) *Reader {
-	cfg.From.File = cfg.File
 	return &Reader{cfg: cfg, mark: cfg.From, pacer: pacer{rateHz: cfg.RateHz, skip: cfg.Skip},
 		file: follower{path: cfg.File, check: cfg.Check, at: cfg.From.Position}}
 }
@@ -106,7 +99,11 @@ func (r *Reader) accept(text []byte) (Line, error) {
 	if lead := l.At.Sub(r.cfg.Now()); lead > maxLead {
 		return l, fmt.Errorf("the writer's clock is %s ahead of the gateway's", lead.Round(time.Second))
 	}
-	if at < r.mark.Newest || at == r.mark.Newest && (r.seen == nil || r.seen[sum]) {
+	if at < r.mark.Newest {
+		r.seen = nil // the piece that is being repeated ends with the newest lines
+	}
+	mayRecur := l.At.Nanosecond() == 0 && l.Span < time.Second // two equal intervals within one whole second
+	if at <= r.mark.Newest && (r.seen == nil || r.seen[sum] && !mayRecur) {
 		return l, errRepeated
 	}
 	if err := r.CheckLate(l); err != nil {
