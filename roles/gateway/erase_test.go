@@ -13,7 +13,7 @@ func (w *gatewayUnderTest) expectErasure(t *testing.T, pending string) {
 	t.Helper()
 	got, err := w.erasePatient(t.Context(), "p-0002")
 	_, left, _ := w.Store.LastBeat("p-0002")
-	if want := (Erasure{Pending: pending, Found: pending == ""}); got != want || err != nil || left != (pending != "") {
+	if want := (Erasure{Pending: pending, Found: pending == ""}); got.Pending != want.Pending || got.Found != want.Found || err != nil || left != (pending != "") {
 		t.Fatalf("got %+v, %v, beats left: %t; want %+v", got, err, left, want)
 	}
 }

@@ -42,7 +42,7 @@ block() {
 		sub(/^#+ /, "") { wanted = $0 == section }
 		wanted && /^    / { n += !inside; inside = 1; if (n == want) { found = 1; sub(/ +#.*/, ""); print substr($0, 5) } next }
 		{ inside = 0 }
-		END { exit !found }' "$manual" "${manual%/*}"/{install,backup,cluster,upgrading,notices,reference/policy}.md
+		END { exit !found }' "$manual" "${manual%/*}"/{install,backup,cluster,upgrading,notices,reference/policy,reference/patches}.md
 }
 
 # with_fingerprint copies lines of the manual, with the fingerprint that enroll has printed into $base/enrolled.

@@ -167,7 +167,7 @@ on home "sudo dpkg --install statnet_any.deb && sudo statnet up" > /dev/null
 if [ -z "$long" ]; then
 	same_numbers checked
 	lend_straps
-	record_from_pipe gw-2 p-0004
+	record_from_pipe gw-2 p-0007
 	step "all as the manual says"
 	exit
 fi

@@ -113,7 +113,8 @@ var layers = []struct {
 	// Heartbeats come from patches and go to the store; the ledger is none of its
 	// business. The process that holds the Bluetooth adapter knows no heartbeats.
 	{"roles/gateway/intake/bluetooth", []string{"config", "ecg/ble/...", "internal/cli", "internal/host"}},
-	{"roles/gateway/intake", []string{"config", "ecg/...", "store", "roles/gateway/intake/bluetooth", "roles/node/filesource"}},
+	{"roles/gateway/intake/stream", []string{"ecg"}},
+	{"roles/gateway/intake", []string{"config", "ecg/...", "internal/cli", "store", "roles/gateway/intake/bluetooth", "roles/gateway/intake/stream", "roles/node/filesource"}},
 	{"roles/gateway/control", nil},
 	// The querier returns facts. The words and the exit code are chosen above it, so it has neither internal/cli nor explain.
 	{"roles/querier/failure", []string{"stat", "config", "chain/fsm", "chain/record", reports}},
