@@ -29,7 +29,7 @@ func TestSamplesAreValid(t *testing.T) {
 		switch filepath.Base(file) {
 		case "cluster.yaml":
 			kind = ClusterSchema
-		case "ward.yaml", "research.yaml", "study.yaml":
+		case "ward.yaml", "research.yaml", "study.yaml", "stream.yaml":
 			kind = WardSchema
 		}
 		if want := "# yaml-language-server: $schema=" + kind + ".schema.json\n"; !bytes.HasPrefix(data, []byte(want)) {

@@ -48,8 +48,12 @@ func (d *Doctor) describePatients(states []health.PatchState, now time.Time) (li
 			next = "statnet patient list on the operator's machine shows where its patient is; if the patient has left: sudo statnet patch remove PATIENT"
 		case kind == health.FileFailed:
 			next = "unless that line names another remedy, correct the patch's source in " + d.Node.File + " and reload the gateway; after a change to the file alone, restart it"
+		case kind == health.NoPatch && d.hasStream(s.Patient):
+			check, next = "patient "+s.Patient, "reload or restart the gateway, so that it reads her entry in "+d.Node.File
 		case kind == health.NoPatch:
 			check, next = "patient "+s.Patient, "sudo statnet patch assign "+s.Patient
+		case verdict.Condition == health.Silent && d.hasStream(s.Patient):
+			next = `check the patient first, then that her stream's writer runs and flushes each line, in the format of "Streams" in docs/reference/patches.md`
 		case verdict.Condition == health.Silent:
 			next = "check the patient first, then that the patch is worn and near this gateway"
 		default:

@@ -20,6 +20,10 @@ import (
 // hiddenFolders are those that ProtectHome, PrivateTmp and PrivateDevices hide from the service; see deploy/systemd.
 var hiddenFolders = []string{"/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/", "/dev/"}
 
+func (d *Doctor) hasStream(patient string) bool {
+	return slices.ContainsFunc(d.Node.Patches, func(p config.Patch) bool { return p.Patient == patient && p.Source.IsStream() })
+}
+
 // checkStreams returns a line for each stream.
 func (d *Doctor) checkStreams(ctx context.Context) (lines []Line) {
 	for _, p := range d.Node.Patches {

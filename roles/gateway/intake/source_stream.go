@@ -30,6 +30,8 @@ const (
 	streamRetry = 2 * time.Second
 )
 
+var errFormerPatient = errors.New("it was in the file before this stream began, and may be a former patient's")
+
 // streamSource follows a named pipe or a growing file, and gives its lines to the reception of a Bluetooth patch.
 type streamSource struct {
 	patch     config.Patch
@@ -148,7 +150,7 @@ func (s LinkStatus) describeStream() string {
 		notes = append(notes, "the signal is flat or clipped, or not in microvolts")
 	}
 	if s.Unreadable > 0 {
-		notes = append(notes, cli.Count(s.Unreadable, "line")+" skipped, the last because "+s.Cause)
+		notes = append(notes, cli.Count(s.Unreadable, "line")+" skipped, the last because "+s.Skipped.Error())
 	}
 	return strings.TrimSuffix(string(Running)+": "+strings.Join(notes, "; "), ": ")
 }
@@ -231,9 +233,9 @@ func (r *streamRun) feed(lines []stream.Line) error {
 
 func (r *streamRun) countSkipped(lines int, cause error) {
 	if r.isTakenOver {
-		cause = errors.New("it was in the file before this stream began, and may be a former patient's")
+		cause = errFormerPatient
 	}
-	r.link.updateStatus(func(st *LinkStatus) { st.Unreadable, st.Cause = st.Unreadable+uint64(lines), cause.Error() })
+	r.link.updateStatus(func(st *LinkStatus) { st.Unreadable, st.Skipped = st.Unreadable+uint64(lines), cause })
 }
 
 func (r *streamRun) takeLine(l stream.Line) {

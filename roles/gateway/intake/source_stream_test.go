@@ -1,8 +1,8 @@
 package intake
 
 import (
-	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math"
@@ -188,8 +188,8 @@ func TestSkippedLinesAreCountedWithTheirCause(t *testing.T) {
 	for cause, line := range map[string]func(written) string{
 		"in milliseconds":         func(l written) string { return strings.Replace(l.String(), ".", "", 1) },
 		"clock is 1m59s ahead":    func(l written) string { return written{l.at + 120, l.values}.String() },
-		"it began 2m2s before it": func(l written) string { return written{l.at - 120, l.values}.String() },
-		"not a list of numbers":   func(l written) string { return strings.Replace(l.String(), "\n", " ms\n", 1) },
+		"up to 2m2s late":         func(l written) string { return written{l.at - 120, l.values}.String() },
+		"are not numbers":         func(l written) string { return strings.Replace(l.String(), "\n", " ms\n", 1) },
 		"over 256 values or 8192": func(l written) string { return strings.Repeat("7", 30000) + l.String() },
 	} {
 		atBedside(t, 0, func(t *testing.T, b *bedside) {
@@ -365,7 +365,7 @@ func TestADelayLetsPiecesCome(t *testing.T) {
 			b.wait(delay.Seconds())
 			beats, state := b.finish()
 			must.Equal(t, len(intervalsIn(beats)) == len(lines)-1, isEnough)
-			must.ContainsIf(t, state, "or a longer delay", !isEnough)
+			must.ContainsIf(t, state, "lines came up to 3m", !isEnough)
 		})
 	}
 }
@@ -638,7 +638,11 @@ func BenchmarkAStartBesideALog(b *testing.B) {
 	must.OK(b, err)
 	for _, size := range []int{0, 1 << 30} {
 		p := streamPatch(b, 250)
-		testkit.Write(b, p.Source.File, bytes.Repeat(hour, (size+len(hour)-1)/len(hour)))
+		f, err := os.Create(p.Source.File)
+		for written := 0; written < size && err == nil; written += len(hour) {
+			_, err = f.Write(hour)
+		}
+		must.OK(b, errors.Join(err, f.Close()))
 		unread := sourceState{Kind: config.SourceStream, Until: clock.Now().UnixMicro()}.bytes()
 		start := func(state []byte) (stored []byte) {
 			run, err := c.newStreamSource(p).resume(state, func(batch store.PatientBatch) error { stored = batch.State; return nil })
@@ -649,9 +653,8 @@ func BenchmarkAStartBesideALog(b *testing.B) {
 		}
 		for name, state := range map[string][]byte{"unread": unread, "read": start(unread)} {
 			b.Run(fmt.Sprintf("%dMiB/%s", size>>20, name), func(b *testing.B) {
-				before := testkit.LiveHeap()
 				for b.Loop() {
-					b.ReportMetric(float64(testkit.PeakMemory(func() { start(state) })-before)/1e6, "peak-MB")
+					b.ReportMetric(float64(testkit.PeakMemory(func() { start(state) }))/1e6, "peak-MB")
 				}
 			})
 		}

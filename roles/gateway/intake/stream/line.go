@@ -15,7 +15,7 @@ import (
 const (
 	maxBytes      = 8192
 	maxValues     = 256
-	maxMicrovolts = 2e6 // leaves room for the offset of an amplifier without a filter
+	maxMicrovolts = 5e5 // leaves room for the offset of an amplifier without a filter
 
 	minSeconds, maxSeconds = 1e9, 1 << 32 // the years 2001 and 2106
 )
@@ -23,7 +23,7 @@ const (
 // The causes for which a line is skipped never quote it, because they leave the gateway.
 var (
 	errTooLong      = fmt.Errorf("it has over %d values or %d bytes", maxValues, maxBytes)
-	errNoNumbers    = errors.New("it is not a list of numbers that blanks or commas separate")
+	errNoNumbers    = errors.New("its values are not numbers that blanks or commas separate")
 	errDecimalComma = errors.New("its time has a decimal comma instead of a point")
 	errNoTime       = errors.New("it does not begin with a Unix time in seconds")
 	errMilliseconds = errors.New("its time is in milliseconds or a smaller unit, and not in seconds")
@@ -45,8 +45,9 @@ type Line struct {
 // Start returns the time at which the first value begins.
 func (l Line) Start() time.Time { return l.At.Add(-l.Span) }
 
-// parse reads a line without its surrounding blanks. rateHz is 0 for intervals.
-func parse(text []byte, rateHz int) (l Line, err error) {
+// parse reads a line without its surrounding blanks. rateHz is 0 for intervals. Of a line before the time stored it reads
+// only the first value, because a log may have millions of those.
+func parse(text []byte, rateHz int, stored time.Time) (l Line, err error) {
 	if i := bytes.IndexAny(text, " \t"); i > 0 && text[0] == '1' && bytes.ContainsRune(text[:i-1], ',') { // a heading may look alike
 		return l, errDecimalComma
 	}
@@ -55,10 +56,10 @@ func parse(text []byte, rateHz int) (l Line, err error) {
 	for field := range bytes.FieldsFuncSeq(text, func(r rune) bool { return r == ' ' || r == ',' || r == '\t' }) {
 		x, err := strconv.ParseFloat(string(field), 64)
 		switch {
+		case l.At.IsZero() && (err != nil || math.IsNaN(x) || x < minSeconds):
+			return l, errNoTime
 		case err != nil || math.IsNaN(x):
 			return l, errNoNumbers
-		case l.At.IsZero() && x < minSeconds:
-			return l, errNoTime
 		case l.At.IsZero() && x > maxSeconds:
 			return l, errMilliseconds
 		case l.At.IsZero():
@@ -73,7 +74,9 @@ func parse(text []byte, rateHz int) (l Line, err error) {
 		}
 		values[n] = int32(math.Round(x))
 		l.Span += time.Duration(values[n]) * time.Millisecond
-		n++
+		if n++; l.At.Before(stored) {
+			break
+		}
 	}
 	if l.Values = append(l.Values, values[:n]...); rateHz != 0 {
 		l.Span = time.Duration(n) * time.Second / time.Duration(rateHz)

@@ -16,13 +16,13 @@ import (
 func TestLinesAsPeopleWriteThem(t *testing.T) {
 	for _, text := range []string{"1799503501.04 812 790", "1799503501.04,812,790", "1799503501.04, 812, 790,", "1799503501.04\t812\t790",
 		"1799503501.040000 812,790", "1.79950350104e9  811.5 790.4"} {
-		l, err := parse([]byte(text), 0)
+		l, err := parse([]byte(text), 0, time.Time{})
 		must.OK(t, err)
 		must.Equal(t, l.At.UnixMilli(), 1799503501040)
 		must.Equal(t, l.Values, []int32{812, 790})
 		must.Equal(t, l.Span, 1602*time.Millisecond)
 	}
-	l, err := parse([]byte("1799503501 -40 +905 0 300000"), 250)
+	l, err := parse([]byte("1799503501 -40 +905 0 300000"), 250, time.Time{})
 	must.OK(t, err)
 	must.Equal(t, l.Values, []int32{-40, 905, 0, 300000})
 	must.Equal(t, l.Span, 16*time.Millisecond)
@@ -36,8 +36,8 @@ func TestLinesThatAreRefused(t *testing.T) {
 	}{
 		{"1799503501040 812", 0, errMilliseconds},
 		{"812 790", 0, errNoTime},
-		{"2027-01-09T14:05:01Z 812", 0, errNoNumbers},
-		{"1799503501.04;812", 0, errNoNumbers},
+		{"2027-01-09T14:05:01Z 812", 0, errNoTime},
+		{"1799503501.04 812;790", 0, errNoNumbers},
 		{"1799503501.04 NaN", 250, errNoNumbers},
 		{"1799503501,04 12 -40", 250, errDecimalComma},
 		{"1799503501.04 812,5", 0, errInterval},
@@ -47,7 +47,7 @@ func TestLinesThatAreRefused(t *testing.T) {
 		{"1799503501.04 11799503510.5 790", 250, errSample},
 		{"1799503501.04" + strings.Repeat(" 1", maxValues+1), 250, errTooLong},
 	} {
-		_, err := parse([]byte(tt.text), tt.rateHz)
+		_, err := parse([]byte(tt.text), tt.rateHz, time.Time{})
 		must.Is(t, err, tt.want)
 	}
 }

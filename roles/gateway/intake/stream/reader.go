@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"time"
+	"unicode"
 )
 
 // maxLead is how far a line may lie in the future.
@@ -48,7 +49,8 @@ type Reader struct {
 	pacer  pacer
 	mark   Mark            // after the last line
 	seen   map[uint32]bool // the checksums of the lines with the newest time; nil if all such lines are repeated
-	isLost bool            // a line with a time was skipped since the last one
+	late   lateError
+	isLost bool // a line with a time was skipped since the last one
 }
 
 // NewReader returns a reader that opens its file at the first [Reader.Poll].
@@ -83,11 +85,11 @@ func (r *Reader) accept(text []byte) (Line, error) {
 	isLong := len(text) >= maxBytes
 	text = bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff")))
 	sum := crc32.ChecksumIEEE(text)
-	l, err := parse(text, r.cfg.RateHz)
+	l, err := parse(text, r.cfg.RateHz, r.cfg.Stored())
 	if isLong {
 		err = errTooLong
 	}
-	if errors.Is(err, errNoNumbers) && l.At.IsZero() && (sum == r.mark.Heading || r.mark.Heading == 0 && r.mark.Newest == 0) {
+	if errors.Is(err, errNoTime) && !unicode.IsDigit(rune(text[0])) && (sum == r.mark.Heading || r.mark.Heading == 0 && r.mark.Newest == 0) {
 		r.mark.Heading = sum
 		return Line{}, nil
 	}
@@ -112,7 +114,7 @@ func (r *Reader) accept(text []byte) (Line, error) {
 	if at > r.mark.Newest || len(r.seen) == maxHeld {
 		r.seen = map[uint32]bool{}
 	}
-	r.mark.Newest, r.seen[sum] = at, true
+	r.mark.Newest, r.seen[sum], r.late = at, true, 0
 	return l, nil
 }
 
@@ -121,8 +123,17 @@ func (r *Reader) CheckLate(l Line) error {
 	if !l.Start().Before(r.cfg.Stored()) {
 		return nil
 	}
-	return fmt.Errorf("it began %s before it was read, which is before what is stored; set the writer's clock, or a longer delay",
-		r.cfg.Now().Sub(l.Start()).Round(time.Second))
+	r.late = max(r.late, lateError(r.cfg.Now().Sub(l.Start())))
+	return r.late
+}
+
+// lateError is the greatest age of some lines in a row that were too late.
+type lateError time.Duration
+
+// Error implements error.
+func (e lateError) Error() string {
+	return fmt.Sprintf("lines came up to %s late, and so before what is stored: flush each line, and check the writer's clock, or set a longer delay",
+		time.Duration(e).Round(time.Second))
 }
 
 // Drain returns those of the held lines that can be dated, when no more will follow soon.
