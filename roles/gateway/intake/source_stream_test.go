@@ -379,7 +379,8 @@ func TestAStreamFollowsWhatIsStored(t *testing.T) {
 			b.mem.state[patient] = stored
 			b.play(lines)
 			b.start()
-			beats, _ := b.finish()
+			beats, state := b.finish()
+			must.Contains(t, state, "as after a restore")
 			must.Equal(t, beats[0].At > until && beats[0].At < until+2e6, true)
 		})
 	}
@@ -480,6 +481,27 @@ func TestTimesMayBeWholeSeconds(t *testing.T) {
 	beats, state := backlogOf(t, 0, textOf(lines[:202])+textOf(lines[100:]))
 	must.Equal(t, len(intervalsIn(beats)), 399)
 	must.Contains(t, state, "102 lines skipped, the last because it repeats")
+}
+
+// A radio delivers at fixed instants, so most lines come a little early, and some much later.
+func TestTimesOfArrivalOnAGridAreNoLoss(t *testing.T) {
+	slow := rrLines(120)
+	for i := range slow {
+		slow[i] = written{1.2 * float64(i), " 1200"}
+	}
+	for _, tt := range []struct {
+		rateHz int
+		lines  []written
+		grid   float64
+	}{{250, ecgLines(t, 250, 10, 120), 0.03}, {250, ecgLines(t, 250, 25, 120), 0.09}, {0, slow, 1}} {
+		want, _ := backlogOf(t, tt.rateHz, textOf(tt.lines))
+		for i, l := range tt.lines {
+			tt.lines[i].at = math.Ceil(l.at/tt.grid) * tt.grid
+		}
+		got, state := backlogOf(t, tt.rateHz, textOf(tt.lines))
+		must.Equal(t, state, "running")
+		must.Equal(t, len(intervalsIn(got)), len(intervalsIn(want)))
+	}
 }
 
 func TestALongPauseIsAnInterval(t *testing.T) {

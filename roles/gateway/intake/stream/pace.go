@@ -34,7 +34,7 @@ var errBurst = errors.New("it came with more values than time had passed, so the
 //	they stay at another one for a window       lines are missing, and the signal goes on after a gap
 //	they keep moving                            the values contradict the times, and are skipped
 //
-// Times without jitter also show a loss that is within the tolerance; see [pacer.findLoss].
+// Times without jitter also show a loss of ECG that is within the tolerance; see [pacer.findLoss].
 type pacer struct {
 	rateHz int // 0 for intervals
 	skip   func(lines int, cause error)
@@ -58,9 +58,9 @@ type heldLine struct {
 
 // add takes the next line, and returns those that are confirmed, with the times at which they were measured.
 func (p *pacer) add(l Line) (out []Line) {
-	late := l.At.Sub(p.newest.At) - l.Span
+	late := (l.At.Sub(p.newest.At) - l.Span).Truncate(2 * time.Millisecond) // times may be rounded
 	step := float64(late) / float64(min(l.Span, cmp.Or(p.newest.Span, l.Span)))
-	if step < -0.25 {
+	if step < -0.03 { // more than a small error of the rate explains
 		p.jitter = l.At
 	}
 	if len(p.held) == maxHeld || l.At.Sub(p.newest.At) > 2*window {
@@ -83,10 +83,11 @@ func (p *pacer) add(l Line) (out []Line) {
 
 // findLoss begins a gap at the last held line if that is half a line late, and neither the next line nor a recent one
 // has shown jitter. A splice would give a false interval. The lost time is taken out of the origins, so that the
-// lines around it still confirm their rate, unless every line is late.
+// lines around it still confirm their rate, unless every line is late. A line of intervals is often that late, because
+// it is written once a second, and a splice leaves its intervals true.
 func (p *pacer) findLoss() {
 	n := len(p.held) - 1
-	if n < 0 || p.held[n].step < 0.5 || p.newest.At.Sub(p.jitter) < window {
+	if n < 0 || p.rateHz == 0 || p.held[n].step < 0.5 || p.newest.At.Sub(p.jitter) < window {
 		return
 	}
 	last := &p.held[n]

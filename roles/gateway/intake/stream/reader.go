@@ -21,7 +21,10 @@ import (
 // maxLead is how far a line may lie in the future.
 const maxLead = time.Minute
 
-var errRepeated = errors.New("it repeats an earlier line, or is dated before one")
+var (
+	errRepeated = errors.New("it repeats an earlier line, or is dated before one")
+	errStored   = errors.New("it is dated before what was stored at the start, as after a restore or with a writer's clock that is far behind")
+)
 
 // Mark is the point from which a reader resumes. It is stored, so its JSON keys must not change.
 type Mark struct {
@@ -45,6 +48,7 @@ type Config struct {
 // Reader follows one stream. It is not safe for concurrent use.
 type Reader struct {
 	cfg    Config
+	began  time.Time // what was stored then
 	file   follower
 	pacer  pacer
 	mark   Mark            // after the last line
@@ -55,7 +59,7 @@ type Reader struct {
 
 // NewReader returns a reader that opens its file at the first [Reader.Poll].
 func NewReader(cfg Config) *Reader {
-	return &Reader{cfg: cfg, mark: cfg.From, pacer: pacer{rateHz: cfg.RateHz, skip: cfg.Skip},
+	return &Reader{cfg: cfg, began: cfg.Stored(), mark: cfg.From, pacer: pacer{rateHz: cfg.RateHz, skip: cfg.Skip},
 		file: follower{path: cfg.File, check: cfg.Check, at: cfg.From.Position}}
 }
 
@@ -122,6 +126,9 @@ func (r *Reader) accept(text []byte) (Line, error) {
 func (r *Reader) CheckLate(l Line) error {
 	if !l.Start().Before(r.cfg.Stored()) {
 		return nil
+	}
+	if l.Start().Before(r.began) {
+		return errStored
 	}
 	r.late = max(r.late, lateError(r.cfg.Now().Sub(l.Start())))
 	return r.late
