@@ -61,6 +61,19 @@ type Recording struct {
 	fitWarning string // see [fit.List]
 }
 
+// CheckCertain returns a [*table.Ambiguity] if there is a doubt about a recording whose content is not declared. A list must
+// have been read. Commitments are final, and no result that is made from them could show the doubt.
+func (r *Recording) CheckCertain() error {
+	if r.o.Content != "" || len(r.Doubts) == 0 {
+		return nil
+	}
+	reading := table.Reading{Meaning: "an ECG", Options: table.Options{Content: table.ECG}}
+	if r.ECG == nil {
+		reading.Meaning, reading.Options.Content = r.reading.Meaning, r.reading.Options.Content
+	}
+	return &table.Ambiguity{Reason: "no result could show this doubt: " + strings.Join(r.Doubts, ", and "), Readings: []table.Reading{reading}}
+}
+
 // openPlain opens one of o.files that is in no container. An ambiguity offers only readings that work
 // on the beginning of the file.
 func openPlain(path string, o Options) (*Recording, error) {

@@ -206,7 +206,7 @@ func (t *Table) reportLabels(f *Facts) {
 		f.warn("column %d names several kinds of value: only the rows with %s are read, ignoring %s of other kinds", t.kindPlace+1, kind, plural(n, "row"))
 	}
 	if t.tally.marks&t.tally.beats != 0 {
-		f.caution("the labels of annotations are not read, so every row counts as a heartbeat; remove the rows that are none, such as those with +, ~ or x")
+		f.AddDoubt("the labels of annotations are not read, so every row counts as a heartbeat; remove the rows that are none, such as those with +, ~ or x")
 	}
 	if n := t.tally.stray; n > 0 {
 		f.Passed += n

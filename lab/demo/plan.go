@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"time"
@@ -158,10 +159,10 @@ func (f *flags) examineSource(s *config.Source) (time.Duration, error) {
 	}()
 	if r.ECG != nil {
 		s.Kind = config.SourceWFDB
-		return r.ECG.Length(r.Signal), r.Examine("with --column")
+		return r.ECG.Length(r.Signal), cmp.Or(r.Examine("with --column"), r.CheckCertain())
 	}
 	s.Kind = config.SourceRR
 	last := int64(-1000)
 	err = r.Beats(1, func(b ecg.Beat) error { last = b.At; return nil })
-	return time.Duration(last)*time.Microsecond + time.Millisecond, err
+	return time.Duration(last)*time.Microsecond + time.Millisecond, cmp.Or(err, r.CheckCertain())
 }

@@ -105,6 +105,9 @@ func TestReplayedRecords(t *testing.T) {
 	must.OK(t, errors.Join(err, os.WriteFile(long, []byte("time_ms,rr_ms\n800,800\n90000000000,800\n"), 0o600)))
 	set := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f := flags{history: shortHistory, proofs: true, records: []string{filepath.Join(dir, "r")}, read: file.Options{Signal: 1}}
+	_, _, err = f.plan(set, at(t, "12:33:00"))
+	must.Contains(t, fmt.Sprint(err), "no result could show this doubt") // it is flat
+	f.read.Content = "ecg"
 	p, air, err := f.plan(set, at(t, "12:33:00"))
 	if err != nil || air != nil {
 		t.Fatalf("plan = %v, %v", air, err)
@@ -112,7 +115,7 @@ func TestReplayedRecords(t *testing.T) {
 	if !p.From.Equal(at(t, "12:20:00")) || !p.To.Equal(at(t, "12:30:00")) || p.Commitments != 2 || p.Description != "1 recording on 1 gateway" {
 		t.Errorf("ten minutes: %v to %v, %d proofs, %s", p.From, p.To, p.Commitments, p.Description)
 	}
-	if got := p.Spec.Sources(0, "p-0001"); len(got) != 1 || got[0] != (config.Source{Kind: config.SourceWFDB, File: filepath.Join(dir, "r"), Signal: 1, Start: p.From}) {
+	if got := p.Spec.Sources(0, "p-0001"); len(got) != 1 || got[0] != (config.Source{Kind: config.SourceWFDB, File: filepath.Join(dir, "r"), Content: "ecg", Signal: 1, Start: p.From}) {
 		t.Errorf("source = %+v", got)
 	}
 	f = flags{history: shortHistory, proofs: true, rr: []string{long}}

@@ -117,6 +117,32 @@ func TestCommitmentsCarryNoDoubt(t *testing.T) {
 	must.Equal(t, len(batchesOf(t, replay(src), nil)[0].Beats), 601)
 }
 
+// doubtfulFiles returns a list whose logger writes the current interval four times a second, and an ECG without QRS complexes.
+func doubtfulFiles(t *testing.T) map[string]config.Source {
+	held := "RR (ms)\n" + rowsOf(0, 2400, func(i int) string { return fmt.Sprint(780 + i/3*(i/3)*37%61) })
+	signal := "ECG uV\n" + rowsOf(0, 5000, func(i int) string { return fmt.Sprint(swell(i)) })
+	return map[string]config.Source{
+		"rr":  rrSourceOf(testkit.Write(t, filepath.Join(t.TempDir(), "rr.txt"), held)),
+		"ecg": {Kind: config.SourceWFDB, File: testkit.Write(t, filepath.Join(t.TempDir(), "ecg.csv"), signal), Start: listStart, RateHz: 250},
+	}
+}
+
+func TestADoubtfulFileNeedsItsContentUnlessItIsImported(t *testing.T) {
+	for content, src := range doubtfulFiles(t) {
+		refuse := func(store.PatientBatch) error { return errors.New("stored") }
+		err := replay(src).Run(t.Context(), nil, refuse)
+		must.Contains(t, fmt.Sprint(err), "if it holds ", "content: "+content)
+		declared := offeredSources(t, err.Error())[0]
+		for _, digest := range []func(*sourceState){func(*sourceState) {}, func(s *sourceState) { s.Bytes = "" }} { // of 0.12 and 0.11
+			finished, study := editedState(t, declared, digest), new(openStudy)
+			must.OK(t, replay(src).Run(t.Context(), finished, func(b store.PatientBatch) error { must.Equal(t, len(b.Beats), 0); return nil }))
+			warning, _ := study.run(t, src, finished)
+			must.Equal(t, warning, "")
+			must.Equal(t, len(study.recording), 0)
+		}
+	}
+}
+
 // TestKindDoesNotDeclareTheContent checks that either kind of source reads either kind of content.
 func TestKindDoesNotDeclareTheContent(t *testing.T) {
 	signal := testkit.Write(t, filepath.Join(t.TempDir(), "ecg.csv"), "ECG uV\n"+rowsOf(0, 5000, func(i int) string { return fmt.Sprint(spike(i)) }))
@@ -133,7 +159,7 @@ func TestKindDoesNotDeclareTheContent(t *testing.T) {
 func TestWarningsAboutAFileAreLogged(t *testing.T) {
 	var log strings.Builder
 	path := testkit.Write(t, filepath.Join(t.TempDir(), "ecg.csv"), "ECG uV\n"+rowsOf(0, 5000, func(i int) string { return fmt.Sprint(swell(i)) }))
-	src := config.Source{Kind: config.SourceWFDB, File: path, Start: listStart, RateHz: 250}
+	src := config.Source{Kind: config.SourceWFDB, File: path, Start: listStart, RateHz: 250, Content: "ecg"}
 	batchesOf(t, &fileSource{cfg: src, log: slog.New(slog.NewTextHandler(&log, nil))}, nil)
 	if !regexp.MustCompile(`level=WARN.*QRS`).MatchString(log.String()) {
 		t.Errorf("log = %s, want a warning that there are no QRS complexes", &log)

@@ -67,9 +67,11 @@ func TestAMisreadListStaysImported(t *testing.T) {
 			state, ward, study := []byte(misreadStates[name]), replay(src), &openStudy{}
 			must.Equal(t, len(batchesOf(t, ward, state)), 0)
 			must.Equal(t, ward.warning.Load() != nil, name == "heart rates")
-
+			if name == "heart rates" { // see TestAStudyLeavesOutARefusedListWithoutItsStart
+				return
+			}
 			warning, resumed := study.run(t, src, state)
-			must.Equal(t, warning != "", name == "heart rates")
+			must.Equal(t, warning, "")
 			must.Equal(t, len(resumed)+len(study.recording), 0)
 
 			src.Start = time.Time{} // stands for the start that the earlier release chose
@@ -106,12 +108,11 @@ func (*studyFromListStart) Inspect(string) (int64, bool, error) {
 	return listStart.UnixMicro() / microsPerEpoch, true, nil
 }
 
-func TestAStudyRecognisesARefusedListWithoutItsStart(t *testing.T) {
+func TestAStudyLeavesOutARefusedListWithoutItsStart(t *testing.T) {
 	src, study := misreadLists(t)["heart rates"], &studyFromListStart{}
 	src.Start = time.Time{}
 	source := studySource{&fileSource{cfg: src, log: slog.New(slog.DiscardHandler)}, study, patient, nil}
-	must.Equal(t, len(batchesOf(t, source, []byte(misreadStates["heart rates"]))), 0)
-	must.Contains(t, *source.warning.Load(), "this one refuses")
+	must.Is(t, source.Run(t.Context(), []byte(misreadStates["heart rates"]), nil), errRefusedSince)
 }
 
 func TestAStartSurvivesAnotherLength(t *testing.T) {

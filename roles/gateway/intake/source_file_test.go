@@ -283,7 +283,7 @@ func TestBadListFailsThePatchOnly(t *testing.T) {
 func TestRateOfAnEarlierBuild(t *testing.T) {
 	path := testkit.Write(t, filepath.Join(t.TempDir(), "ecg.csv"), "uV\n"+strings.Repeat("-10\n1000\n-5\n", 1234))
 	at := func(rate int) source {
-		return replay(config.Source{Kind: config.SourceWFDB, File: path, Start: listStart, RateHz: rate})
+		return replay(config.Source{Kind: config.SourceWFDB, File: path, Start: listStart, RateHz: rate, Content: "ecg"})
 	}
 	before := batchesOf(t, at(502), nil)[0].State
 	if again := batchesOf(t, at(512), before); again != nil {
