@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"errors"
 	"maps"
 	"strings"
 	"testing"
@@ -9,10 +8,8 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/ecg"
 	"statnet/ecg/ble"
 	"statnet/roles/gateway/intake"
-	"statnet/store"
 	"statnet/test/must"
 )
 
@@ -28,11 +25,8 @@ func TestMetrics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newCommitWorld(t)
 		defer w.live(t)()
-		late := []ecg.Beat{{At: firstEpoch*microsPerEpoch + 7, RR: 800}, {At: firstEpoch*microsPerEpoch + 9, RR: 800}}
-		batch := store.Batch{patient: {Beats: append(late, ecg.Beat{At: (firstEpoch + 4) * microsPerEpoch, RR: 800})}}
-		must.OK(t, errors.Join(w.Buffer.Add(batch), w.collector.Flush()))
 		synctest.Wait()
-		want := map[string]float64{"ledger_size": float64(len(w.ledger.l.Leaves)), "healthy": 1, "link_up": 1, "beats_stored_total": 1, "beats_late_total": 2,
+		want := map[string]float64{"ledger_size": float64(len(w.ledger.l.Leaves)), "healthy": 1, "link_up": 1,
 			"committed_through_seconds": 0, "samples_open": 3}
 		if got := figures(w.Gateway); !maps.Equal(got, want) {
 			t.Errorf("figures = %v, want %v", got, want)
@@ -47,8 +41,8 @@ func TestMetrics(t *testing.T) {
 			t.Errorf("figures after the BATCH = %v, want %v", got, want)
 		}
 	})
-	if got := figures(newGatewayUnderTest(t).Gateway); len(got) != 5 {
-		t.Errorf("figures of a cluster without proofs = %v, want the first five", got)
+	if got := figures(newGatewayUnderTest(t).Gateway); len(got) != 3 {
+		t.Errorf("figures of a cluster without proofs = %v, want the first three", got)
 	}
 }
 
@@ -59,7 +53,7 @@ func TestPatchMetrics(t *testing.T) {
 	w.collector = fakeCollector{collector: w.collector, status: intake.Status{
 		Radio: &intake.RadioStatus{Up: true, Starts: 3},
 		Patches: []intake.PatchStatus{
-			{ID: "a", State: intake.Running, Link: &intake.LinkStatus{Up: true, Receiving: true, Battery: 80, Links: 2, Unreadable: 1, Gaps: 4, Counts: ble.Counts{Frames: 604, Lost: 21}}},
+			{ID: "a", State: intake.Running, Link: &intake.LinkStatus{HasECG: true, Up: true, Receiving: true, Battery: 80, Links: 2, Unreadable: 1, Gaps: 4, Counts: ble.Counts{Frames: 604, Lost: 21}}},
 			{ID: "b", State: intake.Failed, Link: &intake.LinkStatus{Battery: -1, Excluded: true}},
 			{ID: "c", State: intake.Ended},
 		},
@@ -68,7 +62,7 @@ func TestPatchMetrics(t *testing.T) {
 		"radio_up": 1, "radio_starts_total": 3,
 		"patch_failed a": 0, "patch_up a": 1, "patch_left_out a": 0, "patch_links_total a": 2, "patch_frames_total a": 604,
 		"patch_frames_lost_total a": 21, "patch_frames_unreadable_total a": 1, "patch_gaps_total a": 4, "patch_battery_percent a": 80,
-		"patch_failed b": 1, "patch_up b": 0, "patch_left_out b": 1, "patch_links_total b": 0, "patch_frames_total b": 0,
+		"patch_failed b": 1, "patch_up b": 0, "patch_left_out b": 1, "patch_links_total b": 0,
 		"patch_frames_lost_total b": 0, "patch_frames_unreadable_total b": 0, "patch_gaps_total b": 0,
 		"patch_receiving a": 1, "patch_off_skin a": 0, "patch_receiving b": 0, "patch_off_skin b": 0,
 		"patch_failed c": 0,
@@ -84,9 +78,9 @@ func TestPatchMetrics(t *testing.T) {
 	}
 }
 
-// A stream of intervals has a frame for each heartbeat.
-func TestNoMetricCountsTheFramesOfAStream(t *testing.T) {
-	for _, s := range linkMetrics("a", intake.LinkStatus{Stream: true, Counts: ble.Counts{Frames: 604}}) {
+// A stream or a strap without ECG may have a frame for each heartbeat.
+func TestNoMetricCountsHeartbeats(t *testing.T) {
+	for _, s := range linkMetrics("a", intake.LinkStatus{Counts: ble.Counts{Frames: 604}}) {
 		if s.Value == 604 {
 			t.Errorf("%s counts them", s.Name)
 		}

@@ -8,9 +8,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"log/slog"
-	"net/http"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -20,8 +18,10 @@ import (
 	"time"
 
 	"statnet/config"
+	"statnet/roles/gateway"
 	"statnet/roles/node"
 	"statnet/roles/node/clock"
+	"statnet/roles/node/health"
 	"statnet/test/harness"
 	"statnet/test/must"
 	"statnet/test/program"
@@ -39,37 +39,30 @@ func (u *rolling) says(text, command string, args ...string) {
 	})
 }
 
-// watchGateways has gateways write every second and show how much.
+// watchGateways has gateways write every second.
 func (u *rolling) watchGateways(gateways []string) {
 	u.T.Helper()
 	for _, gw := range gateways {
-		address := testkit.Address(u.T)
-		data := testkit.Read(u.T, u.File(gw))
-		data = regexp.MustCompile(`(?m)^(flush_interval|metrics):.*\n`).ReplaceAll(data, nil)
-		data = append(data, "\nflush_interval: 1s\nmetrics: "+address+"\n"...)
-		testkit.Write(u.T, u.File(gw), data)
-		u.metrics = append(u.metrics, address)
+		data := regexp.MustCompile(`(?m)^flush_interval:.*\n`).ReplaceAll(testkit.Read(u.T, u.File(gw)), nil)
+		testkit.Write(u.T, u.File(gw), append(data, "\nflush_interval: 1s\n"...))
 	}
 }
 
 // record waits until every gateway has written more heartbeats.
 func (u *rolling) record(gateways ...string) {
 	u.T.Helper()
-	for i, gw := range gateways {
-		stored := func() string {
-			resp, err := http.Get("http://" + u.metrics[i] + "/metrics")
-			if err != nil {
-				return ""
-			}
-			defer resp.Body.Close()
-			text, _ := io.ReadAll(resp.Body)
-			return string(regexp.MustCompile(`beats_stored_total(\{.*\})? \d+`).Find(text))
-		}
-		was := ""
+	for _, gw := range gateways {
+		cfg, err := config.ReadNode(u.File(gw))
+		must.OK(u.T, err)
+		var first time.Time
 		testkit.Eventually(u.T, "new heartbeats of "+gw, func() bool {
-			now := stored()
-			was = cmp.Or(was, now)
-			return now != "" && now != was
+			patches, err := gateway.ReadPatches(u.T.Context(), cfg.DataDir)
+			if err != nil {
+				return false
+			}
+			last := slices.MaxFunc(patches, func(a, b health.PatchState) int { return a.LastBeat.Compare(b.LastBeat) }).LastBeat
+			first = cmp.Or(first, last)
+			return last.After(first)
 		})
 	}
 }

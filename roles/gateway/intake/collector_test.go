@@ -84,7 +84,7 @@ func TestStatusOfAPatch(t *testing.T) {
 	if !got.Up || got.Links != 2 || got.Counts.Frames != 604 || got.Counts.Lost != 21 || got.Unreadable != 1 || got.Gaps != 3 || got.Battery != 80 || got.Excluded {
 		t.Errorf("patch a: %+v", got)
 	}
-	if got := *s.Patches[1].Link; got != (LinkStatus{Battery: -1, Cause: "not connected yet"}) {
+	if got := *s.Patches[1].Link; got != (LinkStatus{HasECG: true, Battery: -1, Cause: "not connected yet"}) {
 		t.Errorf("patch b: %+v", got)
 	}
 }
