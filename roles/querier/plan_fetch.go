@@ -152,7 +152,9 @@ func (q *Querier) planError(ctx context.Context, rec *record.Query, err error) e
 		return tooFew
 	}
 	if r.Rule == "P3" {
-		return failure.Wrap(failure.TooFewOthers{Refusal: factsOf(planning, r)}, err)
+		k := failure.TooFewOthers{Refusal: factsOf(planning, r)}
+		_, _ = fmt.Sscanf(r.Text, tooFewRecorded, &k.Minimum) // another text leaves 0
+		return failure.Wrap(k, err)
 	}
 	return q.refusalError(planning, err)
 }

@@ -89,4 +89,6 @@ func TestTooFewOthers(t *testing.T) {
 		Text: "the result would isolate the 9 patients that the querier may not query by name: query the others by name"})
 	onPage(t, err, "The result would isolate the 9 patients whom you may not query by name")
 	must.Contains(t, explain.Page(err).Next, "your own patients")
+	err = q.planError(t.Context(), w.L.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P3", Text: "fewer than 3 patients recorded enough in this window"})
+	checkError(t, err, cli.Refused, "each of exactly 3 patients needs 1/12 of their recorded time")
 }

@@ -59,7 +59,7 @@ func tooFewStays(k failure.TooFewStays) wording {
 
 func tooFewRecorded(k failure.TooFewRecorded) wording {
 	w := tooFewForMinimum(k.OwnMinimum)
-	cause := fmt.Sprintf("fewer than %d patients have enough recorded or proven time in this window", k.Minimum)
+	cause := fmt.Sprintf("fewer than %d patients have enough recorded or proven time in this window; %s", k.Minimum, describeDominance(k.Minimum))
 	w.terminal.Cause = strings.Join(append([]string{cause}, k.CatchingUp...), "; ") + "; " + notSent
 	w.terminal.Next = "if statnet status shows a gateway that is importing or catching up, wait and repeat the query; otherwise " + whyAbsent
 	return w

@@ -40,6 +40,10 @@ func aboutPolicy(kind failure.Kind, _ error) wording {
 		if advice != "" {
 			return w.advising(toQuerier.Replace(advice))
 		}
+		if k.Minimum > 1 {
+			w.page.Cause = report.Capitalise(describeDominance(k.Minimum))
+			w.terminal.Cause += "; " + describeDominance(k.Minimum)
+		}
 		return w
 	case failure.StaysRefused:
 		w := policyRefusal(failure.PolicyRefusal{Refusal: k.Refusal})
@@ -141,6 +145,11 @@ func policyRefusal(k failure.PolicyRefusal) wording {
 		w.page = Text{What: "The policy refuses this query", Cause: w.terminal.Cause, Next: askForPermission}
 	}
 	return w
+}
+
+// describeDominance states the rule by which a cohort with enough patients can have too few who recorded enough.
+func describeDominance(k uint64) string {
+	return fmt.Sprintf("a very short recording does not count, so each of exactly %d patients needs 1/%d of their recorded time", k, 4*k)
 }
 
 // describeGranted names the patients of a right.

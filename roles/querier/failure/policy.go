@@ -106,6 +106,7 @@ type PolicyRefusal struct {
 type TooFewOthers struct {
 	refused
 	Refusal
+	Minimum uint64 // set if fewer patients than this have recorded enough
 }
 
 // Isolates reports whether the unnamed patients are the cause, rather than too few recordings.
