@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 )
 
 // credentialsDirectory is where systemd puts what LoadCredential= names.
@@ -109,7 +110,7 @@ func keyFileProblem(path string) string {
 		forbidden = 0o007
 	}
 	if mode := info.Mode().Perm(); mode&forbidden != 0 {
-		return fmt.Sprintf("%s: mode %04o grants access to other users; run: chmod 0600 %s", path, mode, path)
+		return fmt.Sprintf("%s: mode %04o grants access to other users; run: chmod 0600 '%s'", path, mode, strings.ReplaceAll(path, "'", `'\''`))
 	}
 	return ""
 }

@@ -11,6 +11,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/ecg/wfdb"
+	"statnet/internal/cli"
 	"statnet/internal/host"
 	"statnet/roles/node"
 	"statnet/roles/node/nodeconfig"
@@ -41,7 +42,7 @@ func (d *Doctor) checkKeyAccess() Line {
 	if why := d.explainUnreadable(secrets); why != "" {
 		next := "run this as the node's user, or give it the files: chown"
 		if d.system {
-			next = "sudo chown -R " + serviceUser + ": " + d.Node.Dir + " " + d.Node.DataDir
+			next = "sudo chown -R " + serviceUser + ": " + cli.QuotePath(d.Node.Dir) + " " + cli.QuotePath(d.Node.DataDir)
 		}
 		return Line{Fail, "key files", why, next}
 	}

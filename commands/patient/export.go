@@ -40,7 +40,7 @@ func export(ctx context.Context, st records, w whereabouts, dir string) (files [
 	if err := os.Mkdir(dir, 0o700); errors.Is(err, fs.ErrExist) {
 		return nil, cli.Usagef("statnet patient export "+id+" --dir another-folder", "--dir %s: already exists", dir)
 	} else if err != nil {
-		return nil, cli.Usagef("statnet patient export "+id+" --dir "+filepath.Join(os.TempDir(), "letter"), "--dir: %v", err)
+		return nil, cli.Usagef("statnet patient export "+id+" --dir "+cli.QuotePath(filepath.Join(os.TempDir(), "letter")), "--dir: %v", err)
 	}
 	defer func() {
 		if err != nil {

@@ -78,11 +78,11 @@ func adviseOnFounded(n *config.Node, dir string) string {
 	ward := nodeconfig.WardOf(dir)
 	switch {
 	case n.Role == config.RoleQuerier:
-		return "next: statnet dashboard --config " + file + "\n"
+		return "next: statnet dashboard --config " + cli.QuotePath(file) + "\n"
 	case ward != "":
 		return "next: " + nodeconfig.UpCommand(nodeconfig.ShortPath(ward)) + "; if that is running, stop it first\n"
 	case n.Role == config.RoleOperator && !n.Issuer.On():
-		return "next: statnet status --config " + file + "\n"
+		return "next: statnet status --config " + cli.QuotePath(file) + "\n"
 	}
-	return fmt.Sprintf("next: statnet %s --config %s\n", nodeconfig.ServiceOf(n).Command, file)
+	return fmt.Sprintf("next: statnet %s --config %s\n", nodeconfig.ServiceOf(n).Command, cli.QuotePath(file))
 }

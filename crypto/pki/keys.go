@@ -15,6 +15,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 )
 
 // ModeError reports a key file that other users could read or replace. The key
@@ -26,7 +27,7 @@ type ModeError struct {
 }
 
 func (e *ModeError) Error() string {
-	return fmt.Sprintf("%s has mode %04o, others could read or replace the key: run chmod %04o %s", e.Path, e.Mode, e.Want, e.Path)
+	return fmt.Sprintf("%s has mode %04o, others could read or replace the key: run chmod %04o '%s'", e.Path, e.Mode, e.Want, strings.ReplaceAll(e.Path, "'", `'\''`))
 }
 
 // ContentError means that a file could be read, and holds no key or certificate.

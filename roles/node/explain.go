@@ -43,7 +43,7 @@ func (n *Node) Explain(err error) error {
 		return n.explainFiles(what, err)
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.EROFS), errors.Is(err, syscall.ENOSPC):
 		return &cli.Error{Code: cli.Usage, What: what + ": its data directory cannot be written", Cause: err.Error(), Err: err,
-			Next: "df -h " + n.Config.DataDir + "; ls -ld " + n.Config.DataDir}
+			Next: "df -h " + cli.QuotePath(n.Config.DataDir) + "; ls -ld " + cli.QuotePath(n.Config.DataDir)}
 	}
 	return err
 }

@@ -16,6 +16,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/crypto/he"
+	"statnet/internal/cli"
 	"statnet/internal/disk"
 )
 
@@ -65,7 +66,7 @@ func OpenVault(dir string) (*Vault, error) {
 			return nil, fmt.Errorf("open vault: %w", err)
 		}
 		if info.Mode().Perm()&0o077 != 0 && runtime.GOOS != "windows" {
-			return nil, fmt.Errorf("open vault: %s has mode %04o, it holds secrets: chmod go= %s", p, info.Mode().Perm(), p)
+			return nil, fmt.Errorf("open vault: %s has mode %04o, it holds secrets: chmod go= %s", p, info.Mode().Perm(), cli.QuotePath(p))
 		}
 	}
 	db, err := disk.OpenAfterCut(path, bucketNonce, bucketDealer, bucketSeed, bucketQuerier, bucketShare, bucketProof, bucketOpened, bucketCount)

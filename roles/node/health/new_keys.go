@@ -95,7 +95,7 @@ func (c *Cluster) awayRemedy(n Node) string {
 	return c.startRemedy(n) +
 		"\nif its disk or card has died, restore it on a new one from its backup file: sudo statnet restore FILE" +
 		"\nonly if it cannot be restored, remove it, which takes all its recordings out of later results: " +
-		c.operatorCommand("roster propose --remove "+n.Path+" --out "+file) + " && " + c.operatorCommand("roster approve "+file)
+		c.operatorCommand("roster propose --remove "+n.Path+" --out "+cli.QuotePath(file)) + " && " + c.operatorCommand("roster approve "+cli.QuotePath(file))
 }
 
 // operatorCommand returns a command for the operator that has polled the cluster.

@@ -149,7 +149,7 @@ func (s Sealable) Remedy() string {
 		holder = "the data folder of a verifier, server or gateway on another machine"
 	}
 	name := backup.HeldName(first.ID)
-	command := "statnet restore " + filepath.Base(name)
+	command := "statnet restore " + cli.QuotePath(filepath.Base(name))
 	if os.Geteuid() == 0 && first.Role != config.RoleQuerier {
 		command = "sudo " + command
 	}

@@ -162,7 +162,7 @@ func (c *coordinator) invite() error {
 	c.print("Send each other machine " + file + " and, in confidence, its command. A token expires if it is not used within 24 hours.")
 	for at, i := range all {
 		if len(i.Awaited) > 0 {
-			c.print(fmt.Sprintf("  %s: statnet enroll %s -f %s%s", c.Plan.Machines[1+at], i.Token, file, dirFlag(c.Dir, c.Plan.Machines[1+at])))
+			c.print(fmt.Sprintf("  %s: statnet enroll %s -f %s%s", c.Plan.Machines[1+at], i.Token, cli.QuotePath(file), dirFlag(c.Dir, c.Plan.Machines[1+at])))
 		}
 	}
 	return nil

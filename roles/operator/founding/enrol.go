@@ -12,6 +12,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/crypto/pki"
+	"statnet/internal/cli"
 	"statnet/roles/node/clock"
 	"statnet/roles/node/filesource"
 	"statnet/roles/node/nodeconfig"
@@ -61,7 +62,7 @@ func (f *Founder) warnOfNoEdit() {
 		case !f.Machine.HasWardFolder() && nodeconfig.IsResearchGateway(f.Dir):
 			line += "; " + g.ID + " takes its patches from " + nodeconfig.RememberedFile(f.Dir) + " at each start"
 		case f.Machine.HasWardFolder() && filesource.IsStudy(f.Plan.Ward.Policy, g.Patches):
-			line += "; " + nodeconfig.UpCommand(f.Dir) + " -f " + f.Plan.File + " applies the patches of " + g.ID
+			line += "; " + nodeconfig.UpCommand(f.Dir) + " -f " + cli.QuotePath(f.Plan.File) + " applies the patches of " + g.ID
 		default:
 			line += "; edit the patches of " + g.ID + " in " + filepath.Join(f.NodeDir(config.Member{ID: g.ID}), provision.NodeFile) + ", where a recording needs a start"
 		}

@@ -67,7 +67,7 @@ func NewToken(n *node.Node, j wire.JoinRequest, life time.Duration) (*pki.Token,
 		return nil, cli.Usagef("statnet token create --help", "--role %s: a running cluster takes no further servers; to replace a lost one, add --replaces ID", who.Role)
 	}
 	if _, err := pki.LoadIssuer(n.Config.Issuer.Dir, who.Role, n.Credentials); err != nil {
-		return nil, &cli.Error{Code: cli.Usage, What: "--role " + who.Role + ": this issuer does not sign for it", Cause: err.Error(), Err: err, Next: "ls " + n.Config.Issuer.Dir}
+		return nil, &cli.Error{Code: cli.Usage, What: "--role " + who.Role + ": this issuer does not sign for it", Cause: err.Error(), Err: err, Next: "ls " + cli.QuotePath(n.Config.Issuer.Dir)}
 	}
 	j, err := inheritFromReplaced(n.Live(), j)
 	if err != nil {
