@@ -39,7 +39,7 @@ func (q *Querier) blobsMayBeGone(rec *record.Query) bool {
 // fetchError returns the error for data of a query that could not be fetched.
 func (q *Querier) fetchError(data string, query *fsm.Query, err error) error {
 	k := failure.NotFetched{Data: data, Query: query.ID, Asked: askedAt(query.Record), Expired: q.blobsMayBeGone(query.Record)}
-	if _, missing := os.Stat(q.ReceiptOf(query.ID)); k.Expired && missing == nil {
+	if _, missing := os.Stat(q.ReceiptOf(query.ID)); missing == nil {
 		k.Receipt = q.ReceiptOf(query.ID)
 	}
 	return failure.Wrap(k, err)

@@ -31,6 +31,7 @@ func TestPaidAnswerIsFetchedAgain(t *testing.T) {
 		{"the first call", 1, 0, false, [2]time.Duration{0, 0}, ""},
 		{"the fourth call", 4, 0, false, [2]time.Duration{time.Second, 2 * time.Second}, ""},
 		{"no call", 1000, 0, false, [2]time.Duration{50 * time.Second, time.Minute}, "next:  statnet report 0700000000000000"},
+		{"lost in a restore, read before", 1000, 0, true, [2]time.Duration{50 * time.Second, time.Minute}, "receipt.tar result.json"},
 		{"deleted long ago", 1000, 100 * 24 * time.Hour, false, [2]time.Duration{0, 0}, "verifiers delete this after 90 days"},
 		{"deleted long ago, read before", 1000, 100 * 24 * time.Hour, true, [2]time.Duration{0, 0}, "receipt.tar result.json"},
 	} {
