@@ -12,6 +12,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/wfdb"
 	"statnet/internal/cli"
+	"statnet/internal/output"
 )
 
 // detectOptions are the flags of `ecg detect`.
@@ -35,10 +36,8 @@ func detectAll(w io.Writer, records []string, o detectOptions) error {
 	if err := o.validate(len(records)); err != nil {
 		return err
 	}
-	for _, path := range records {
-		if err := checkPlotName(o.plot, path, detectHelp); err != nil {
-			return err
-		}
+	if err := checkPlotName(o.plot, detectHelp); err != nil {
+		return err
 	}
 	tuning, err := readTuning(o.tuning)
 	if err != nil {
@@ -51,6 +50,7 @@ func detectAll(w io.Writer, records []string, o detectOptions) error {
 		return l.flush()
 	}
 	var all []*detection
+	pathOf := map[string]string{} // by the record's name, which its header may give
 	for _, path := range records {
 		d, err := o.detectIn(path, tuning, nil)
 		if err != nil {
@@ -63,7 +63,14 @@ func detectAll(w io.Writer, records []string, o detectOptions) error {
 		}
 		if o.outDir == "" {
 			all = append(all, d)
-		} else if err := o.writeToOutDir(d); err != nil {
+			continue
+		}
+		if first, ok := pathOf[d.record.Name]; ok {
+			return &cli.Error{Code: cli.Usage, What: "--out-dir: the result of " + path + " is not written",
+				Cause: "its record has the name " + d.record.Name + ", as has " + first, Next: "name each record once, and give records of one name separate folders"}
+		}
+		pathOf[d.record.Name] = path
+		if err := o.writeToOutDir(d); err != nil {
 			return err
 		}
 	}
@@ -127,10 +134,7 @@ func (o *detectOptions) writeToOutDir(d *detection) error {
 		return err
 	}
 	path := filepath.Join(o.outDir, d.record.Name+"."+cmp.Or(o.output, "txt"))
-	if err := os.WriteFile(path, buf.Bytes(), 0o644); err != nil {
-		return fmt.Errorf("write result %s: %w", path, err)
-	}
-	return nil
+	return output.File{Flag: "--out-dir", Path: path, Kind: output.Exactly(buf.Bytes())}.WriteBytes(buf.Bytes())
 }
 
 func (o *detectOptions) print(w io.Writer, all []*detection) error {

@@ -2,7 +2,6 @@ package ecg
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -195,7 +194,7 @@ func TestFilesThatCannotBeUsed(t *testing.T) {
 		want string
 	}{
 		{"detect " + base + " --out-dir " + under, cli.Unexpected, "make directory for results"},
-		{"detect " + base + " --out-dir " + taken, cli.Unexpected, "write result"},
+		{"detect " + base + " --out-dir " + taken, cli.Usage, "s.txt: is a directory"},
 		{"detect " + base + " --plot " + under, cli.Usage, "--plot " + under},
 		{"detect " + base + " --tuning " + under, cli.Usage, "read tuning"},
 		{"detect " + filepath.Join(dir, "absent.csv") + " --rate 250", cli.Usage, "absent.csv.hea"},
@@ -244,8 +243,8 @@ func TestScoreFiles(t *testing.T) {
 		t.Errorf("%s = %s, %v, want a line of s", table, b, err)
 	}
 	for _, flag := range []string{"--csv", "--json"} {
-		if _, err := run("score", dir, dir, flag, filepath.Join(table, "x")); cli.CodeOf(err) != cli.Unexpected || errors.Is(err, os.ErrNotExist) {
-			t.Errorf("score %s into a file: %v, want exit code 1", flag, err)
+		if _, err := run("score", dir, dir, flag, filepath.Join(table, "x")); cli.CodeOf(err) != cli.Usage {
+			t.Errorf("score %s into a file: %v, want exit code 2", flag, err)
 		}
 	}
 }

@@ -172,11 +172,11 @@ func TestAPlotNeverOverwritesItsRecording(t *testing.T) {
 		for plot, record := range map[string]string{list: list, "link.svg": list, "./s.hea": "s", "s.dat": "s.hea", "s.atr": "s", "s.hea": "s.dat", "./s.dat": "s.atr"} {
 			before := testkit.Read(t, plot)
 			_, err := run(command, record, "--plot", plot)
-			must.Contains(t, fmt.Sprint(err), "would overwrite the recording")
+			must.Contains(t, fmt.Sprint(err), "exists, and is not overwritten")
 			must.Equal(t, testkit.Read(t, plot), before)
 		}
 	}
 	must.OK(t, os.Rename("s.atr", "s.ecg"))
 	_, err := run("hrv", "s.ecg", "--from", "atr", "--annotator", "ecg", "--plot", "s.hea")
-	must.Contains(t, fmt.Sprint(err), "would overwrite the recording")
+	must.Contains(t, fmt.Sprint(err), "exists, and is not overwritten")
 }

@@ -1,16 +1,16 @@
 package ecg
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 
 	"statnet/ecg/score"
 	"statnet/internal/cli"
+	"statnet/internal/output"
 )
 
 // scoreOptions are the flags of `ecg score`.
@@ -31,6 +31,9 @@ func scoreDir(w, warn io.Writer, refDir, detDir string, o scoreOptions) error {
 	}
 	if !(o.LearnS >= 0 && o.LearnS <= 1e6) {
 		return cli.Usagef(help, "--learn-s %g: must not be negative, e.g. 300", o.LearnS)
+	}
+	if err := output.Check(o.files()); err != nil {
+		return err
 	}
 	var names []string
 	if o.records != "" {
@@ -62,25 +65,18 @@ func scoreDir(w, warn io.Writer, refDir, detDir string, o scoreOptions) error {
 	return o.export(recs)
 }
 
+// files returns the files of --json and --csv.
+func (o scoreOptions) files() (asJSON, asCSV output.File) {
+	kind := output.Kind{Name: "file of scores", Example: "scores", IsEarlier: output.Begins(`\{\s*"records": \{.*"ec57": |record,view,beats,tp,fn,fp,`)}
+	return output.File{Flag: "--json", Path: o.json, Kind: kind}, output.File{Flag: "--csv", Path: o.csv, Kind: kind}
+}
+
 // export writes the files of --json and --csv.
 func (o scoreOptions) export(recs []score.Record) error {
-	if o.json != "" {
-		b, err := json.MarshalIndent(score.NewReport(recs), "", " ")
-		if err != nil {
-			return fmt.Errorf("encode scores: %w", err)
-		}
-		if err := os.WriteFile(o.json, b, 0o644); err != nil {
-			return fmt.Errorf("write scores: %w", err)
-		}
+	asJSON, asCSV := o.files()
+	b, err := json.MarshalIndent(score.NewReport(recs), "", " ")
+	if err != nil {
+		return fmt.Errorf("encode scores: %w", err)
 	}
-	if o.csv != "" {
-		var buf bytes.Buffer
-		if err := cli.WriteCSV(&buf, score.Sheet(recs)); err != nil {
-			return err
-		}
-		if err := os.WriteFile(o.csv, buf.Bytes(), 0o644); err != nil {
-			return fmt.Errorf("write scores: %w", err)
-		}
-	}
-	return nil
+	return cmp.Or(asJSON.WriteBytes(b), asCSV.Write(func(w io.Writer) error { return cli.WriteCSV(w, score.Sheet(recs)) }))
 }

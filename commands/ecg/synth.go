@@ -2,7 +2,6 @@ package ecg
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io/fs"
 	"math"
@@ -15,6 +14,7 @@ import (
 	"statnet/ecg/synth"
 	"statnet/ecg/wfdb"
 	"statnet/internal/cli"
+	"statnet/internal/output"
 )
 
 // synthOptions are the flags of `ecg synth`.
@@ -138,15 +138,29 @@ func (o synthOptions) addNoise(name string) error {
 }
 
 // writeRecord writes a record, its annotations and, if it is synthetic, its
-// ground truth.
+// ground truth. It writes none of them if one would replace another file.
 func (o synthOptions) writeRecord(rec *wfdb.Record, labels, truth []byte) error {
 	dir := filepath.Dir(o.out)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("make directory for record: %w", err)
 	}
-	err := errors.Join(rec.Write(dir), os.WriteFile(o.out+".atr", labels, 0o644))
-	if err == nil && truth != nil {
-		err = os.WriteFile(o.out+".csv", truth, 0o644)
+	var files []output.File
+	var contents [][]byte
+	add := func(path string, data []byte) {
+		kind := output.Exactly(data)
+		kind.IsPublic = o.record == "" // a record with noise is still a patient's ECG
+		files, contents = append(files, output.File{Flag: "--out", Path: path, Kind: kind}), append(contents, data)
+	}
+	header, signals := rec.Encoded()
+	add(filepath.Join(dir, rec.Signals[0].File), signals)
+	add(o.out+".atr", labels)
+	if truth != nil {
+		add(o.out+".csv", truth)
+	}
+	add(filepath.Join(dir, rec.Name+".hea"), header) // last, so that an interrupted write leaves no record
+	err := output.Check(files...)
+	for i := 0; err == nil && i < len(files); i++ {
+		err = files[i].WriteBytes(contents[i])
 	}
 	return err
 }

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -14,8 +13,9 @@ import (
 
 	"statnet/chain/blob"
 	"statnet/chain/note"
+	"statnet/chain/record"
 	"statnet/internal/cli"
-	"statnet/internal/disk"
+	"statnet/internal/output"
 	"statnet/roles/node/nodeconfig"
 )
 
@@ -32,18 +32,25 @@ Every export lacks the lists of commitments, the epoch proofs, and the answers'
 ciphertexts and proofs. To keep all proofs of a result, write its receipt with
 statnet query --receipt FILE.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if args[0] == "" {
+				return cli.Usagef("statnet ledger export --help", "FILE: is empty; try ledger.tar")
+			}
 			if proofOf < -1 {
 				return cli.Usagef("statnet ledger log", "--tlog-proof %d: must be the index of a record, e.g. 0", proofOf)
 			}
+			files := exportFiles(args[0], proofOf >= 0)
+			if err := output.Check(files...); err != nil {
+				return err
+			}
 			return withLedger(cmd, func(setup *nodeconfig.Setup, l *Ledger) error {
 				if proofOf >= 0 {
-					return exportProof(args[0], l, uint64(proofOf))
+					return exportProof(files, l, uint64(proofOf))
 				}
 				s := exportSource{cluster: setup.Cluster.Raw, policy: l.node.Policy, signed: l.Signed, leaf: l.Leaf}
 				if withBlobs {
 					s.blob = func(d []byte) ([]byte, error) { return l.node.Verifiers.GetBlob(cmd.Context(), d, blob.MaxBlob) }
 				}
-				out, err := exportFile(cmd.Context(), args[0], s)
+				out, err := exportFile(cmd.Context(), files[0], s)
 				if err != nil {
 					return err
 				}
@@ -65,26 +72,42 @@ func (e Exported) rows(withBlobs bool) cli.Rows {
 	return rows
 }
 
-// exportFile writes the export so that path is either complete or unchanged.
-func exportFile(ctx context.Context, path string, s exportSource) (out Exported, err error) {
-	created := false
-	err = disk.WriteStream(path, func(w io.Writer) (err error) {
-		created = true
+// exportFiles returns the file of an export, or those of an inclusion proof, its policy and its record.
+func exportFiles(path string, isProof bool) []output.File {
+	file := func(suffix, name string, isEarlier func(io.Reader) bool) output.File {
+		return output.File{Flag: "FILE", Path: path + suffix, Kind: output.Kind{Name: name, Example: "ledger", IsEarlier: isEarlier}}
+	}
+	if !isProof {
+		return []output.File{file("", "export", output.Begins(exportVersion+`\x00`))}
+	}
+	return []output.File{
+		file("", "inclusion proof", output.Begins(`c2sp\.org/tlog-proof@`)),
+		file(".policy", "policy of an inclusion proof", output.Begins(`# statnet-origin .*\nlog `)),
+		file(".record", "record", isRecord),
+	}
+}
+
+func isRecord(r io.Reader) bool {
+	leaf, _ := io.ReadAll(io.LimitReader(r, record.MaxLeaf+1))
+	_, err := record.Decode(leaf)
+	return err == nil
+}
+
+// exportFile writes the export so that the file is either complete or unchanged.
+func exportFile(ctx context.Context, f output.File, s exportSource) (out Exported, err error) {
+	err = f.Write(func(w io.Writer) (err error) {
 		out, err = writeExport(w, s)
 		return cmp.Or(err, ctx.Err())
 	})
-	switch {
-	case !created:
-		return out, cli.Usagef("statnet ledger export --help", "FILE %s: cannot be written: %v", path, errors.Unwrap(err))
-	case err != nil:
+	if err != nil {
 		return out, fmt.Errorf("export ledger: %w", err)
 	}
-	out.File = path
+	out.File = f.Path
 	return out, nil
 }
 
 // exportProof writes the inclusion proof of a record, and the policy and record needed to check it.
-func exportProof(path string, l *Ledger, index uint64) error {
+func exportProof(files []output.File, l *Ledger, index uint64) error {
 	if err := l.checkIndex("--tlog-proof", index); err != nil {
 		return err
 	}
@@ -101,9 +124,9 @@ func exportProof(path string, l *Ledger, index uint64) error {
 	if err != nil {
 		return err
 	}
-	for name, data := range map[string][]byte{path: proof, path + ".policy": policy, path + ".record": leaf} {
-		if err := disk.WriteFile(name, data); err != nil {
-			return cli.Usagef("statnet ledger export --help", "FILE %s: cannot be written: %v", name, err)
+	for i, data := range [][]byte{proof, policy, leaf} {
+		if err := files[i].WriteBytes(data); err != nil {
+			return err
 		}
 	}
 	return nil

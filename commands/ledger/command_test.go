@@ -158,12 +158,12 @@ func TestExportCommand(t *testing.T) {
 	}
 	dir := t.TempDir()
 	s := exportSource{signed: note.Signed{Checkpoint: note.Checkpoint{Size: 1}}, leaf: func(uint64) ([]byte, error) { return nil, chain.ErrNotFound }}
-	if _, err := exportFile(t.Context(), filepath.Join(dir, "x"), s); err == nil {
+	if _, err := exportFile(t.Context(), exportFiles(filepath.Join(dir, "x"), false)[0], s); err == nil {
 		t.Error("a ledger without its records is exported")
 	}
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := exportFile(gone, filepath.Join(dir, "x"), exportSource{}); !errors.Is(err, context.Canceled) {
+	if _, err := exportFile(gone, exportFiles(filepath.Join(dir, "x"), false)[0], exportSource{}); !errors.Is(err, context.Canceled) {
 		t.Errorf("an interrupted export: %v, want %v", err, context.Canceled)
 	}
 	if files, _ := os.ReadDir(dir); len(files) > 0 {
@@ -175,8 +175,10 @@ func TestExportCommand(t *testing.T) {
 func TestProofOfOneRecord(t *testing.T) {
 	v, w := ward(t, fourRecords)
 	file := filepath.Join(t.TempDir(), "proof")
-	if out, err := run(t, w, "export", file, "--tlog-proof", "3"); err != nil || out != "" {
-		t.Fatalf("export = %q, %v", out, err)
+	for _, index := range []string{"0", "3"} { // the second replaces all three files of the first
+		if out, err := run(t, w, "export", file, "--tlog-proof", index); err != nil || out != "" {
+			t.Fatalf("export = %q, %v", out, err)
+		}
 	}
 	head, checkpoint, _ := strings.Cut(string(testkit.Read(t, file)), "\n\n")
 	lines := strings.Split(head, "\n")
@@ -231,6 +233,7 @@ func TestExportAfterAChangeOfVerifiers(t *testing.T) {
 	if out, err := run(t, w, "verify", file); err != nil || !strings.Contains(out, "checkpoint: size 5, co-signed by v1") {
 		t.Errorf("verify = %q, %v", out, err)
 	}
+	file += ".proof"
 	if out, err := run(t, w, "export", file, "--tlog-proof", "4"); err != nil {
 		t.Fatalf("export --tlog-proof = %q, %v", out, err)
 	}

@@ -105,20 +105,19 @@ func TestAnswerIsDelivered(t *testing.T) {
 		change   func(dir string, q *querier.Querier, a *querier.Result) error
 		code     cli.Code
 		words    string // of the error
-		warning  string
 		printed  bool
 		files    []string
 		notAsked bool
 	}{
-		{"complete", delivery{}, func(_ string, _ *querier.Querier, a *querier.Result) error { complete(a); return nil }, cli.OK, "", "", true, nil, false},
-		{"a gateway is missing", delivery{receipt: "r.tar", copy: "copy.json"}, nil, cli.Partial, "2 of 3 gateways included; gw-3: no_answer", "", true, []string{"copy.json", "r.tar"}, false},
-		{"no answer", delivery{receipt: "r.tar", copy: "copy.json"}, func(string, *querier.Querier, *querier.Result) error { return none }, cli.Unexpected, "no answer", "", false, nil, false},
+		{"complete", delivery{}, func(_ string, _ *querier.Querier, a *querier.Result) error { complete(a); return nil }, cli.OK, "", true, nil, false},
+		{"a gateway is missing", delivery{receipt: "r.tar", copy: "copy.json"}, nil, cli.Partial, "2 of 3 gateways included; gw-3: no_answer", true, []string{"copy.json", "r.tar"}, false},
+		{"no answer", delivery{receipt: "r.tar", copy: "copy.json"}, func(string, *querier.Querier, *querier.Result) error { return none }, cli.Unexpected, "no answer", false, nil, false},
 		{"the receipt's name is taken meanwhile", delivery{receipt: "r.tar"}, func(dir string, _ *querier.Querier, a *querier.Result) error {
 			complete(a)
 			return os.Mkdir(filepath.Join(dir, "r.tar"), 0o700)
-		}, cli.OK, "", "r.tar: write ", true, []string{"r.tar"}, false},
-		{"no folder for the receipt", delivery{receipt: "absent/r.tar"}, nil, cli.Usage, "--receipt ", "", false, nil, true},
-		{"no folder for the copy", delivery{copy: "absent/copy.json"}, nil, cli.Unexpected, "write a copy of the result", "", true, nil, false},
+		}, cli.Unexpected, "r.tar is not written", true, []string{"r.tar"}, false},
+		{"no folder for the receipt", delivery{receipt: "absent/r.tar"}, nil, cli.Usage, "--receipt ", false, nil, true},
+		{"no folder for the copy", delivery{copy: "absent/copy.json"}, nil, cli.Usage, "--copy ", false, nil, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			q, a := partialResult(t)
@@ -155,9 +154,7 @@ func TestAnswerIsDelivered(t *testing.T) {
 			if asked == tt.notAsked {
 				t.Errorf("asked = %t", asked)
 			}
-			if (said.Len() > 0) != (tt.warning != "") || !strings.Contains(said.String(), tt.warning) {
-				t.Errorf("said %q, want %q", said.String(), tt.warning)
-			}
+			must.Equal(t, said.String(), "")
 			var files []string
 			entries, _ := os.ReadDir(dir)
 			for _, e := range entries {
@@ -178,7 +175,7 @@ func TestAnswerIsDelivered(t *testing.T) {
 			}
 			must.OK(t, json.Unmarshal(out.Bytes(), &o))
 			receipt := tt.d.receipt
-			if tt.warning != "" {
+			if tt.code == cli.Unexpected {
 				receipt = q.ReceiptOf(a.Query.ID) // where one is kept in any case
 			}
 			if o.Gateways.Included != 2 || o.Verification.Receipt != receipt {
@@ -190,7 +187,7 @@ func TestAnswerIsDelivered(t *testing.T) {
 				if err1 != nil || err2 != nil || string(archive) != "archive" || !bytes.Equal(written, out.Bytes()) {
 					t.Errorf("receipt %q, %v; copy %s, %v, want what was printed", archive, err1, written, err2)
 				}
-				for file, want := range map[string]os.FileMode{tt.d.receipt: 0o644, tt.d.copy: 0o600} { // a receipt is for others
+				for file, want := range map[string]os.FileMode{tt.d.receipt: 0o600, tt.d.copy: 0o600} {
 					if info, err := os.Stat(file); err != nil || info.Mode().Perm() != want {
 						t.Errorf("%s: mode %v, %v, want %v", file, info.Mode(), err, want)
 					}

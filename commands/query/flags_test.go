@@ -3,8 +3,6 @@ package query
 import (
 	"bytes"
 	"fmt"
-	"os"
-	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
@@ -151,36 +149,6 @@ func TestFlagsBecomeASpec(t *testing.T) {
 		if tt.want.From, tt.want.To = got.From, got.To; err != nil || !reflect.DeepEqual(got, tt.want) {
 			t.Errorf("%s: %+v, %v, want %+v", tt.name, got, err, tt.want)
 		}
-	}
-}
-
-// TestPathsAreCheckedBeforeTheQuery checks that an unwritable path costs no decryption. No
-// partial file is left, and an older file stays until the new one is complete.
-func TestPathsAreCheckedBeforeTheQuery(t *testing.T) {
-	dir := t.TempDir()
-	path := filepath.Join(dir, "r.tar")
-	testkit.Write(t, path, "old")
-	for path, want := range map[string]cli.Code{
-		"": cli.OK, path: cli.OK, filepath.Join(dir, "new.tar"): cli.OK, os.DevNull: cli.OK,
-		dir: cli.Usage, filepath.Join(dir, "absent", "r.tar"): cli.Usage,
-	} {
-		if err := checkWritable("--receipt", path, "receipt.tar"); cli.CodeOf(err) != want {
-			t.Errorf("%q: %v, want exit code %d", path, err, want)
-		}
-	}
-	if got, _ := os.ReadFile(path); string(got) != "old" {
-		t.Errorf("after the check: %q, want old", got)
-	}
-	must.OK(t, writeFile(path, copying(testkit.Write(t, filepath.Join(t.TempDir(), "source"), "new"))))
-	info, err := os.Stat(path)
-	if got, _ := os.ReadFile(path); err != nil || string(got) != "new" || info.Mode().Perm() != 0o644 {
-		t.Errorf("after write: %q, mode %v, want new for everybody", got, info.Mode())
-	}
-	if left, _ := os.ReadDir(dir); len(left) != 1 {
-		t.Errorf("%d files left, want r.tar alone", len(left))
-	}
-	if err := writeFile(os.DevNull, copying(path)); err != nil { // directly, without a file beside it
-		t.Error(err)
 	}
 }
 

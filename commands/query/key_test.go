@@ -26,11 +26,11 @@ func TestTheKeyIsWrittenOnlyToAPrivateCopy(t *testing.T) {
 	a := &querier.Result{Receipt: filepath.Join(dir, "stored.tar"), ReceiptWithKey: &receipt.Receipt{}}
 	a.ReceiptWithKey.AddKey([]byte("the key"))
 	testkit.Write(t, a.Receipt, []byte("stored"))
-	must.Equal(t, writeReceipt(a.Receipt, a) != nil, true)
+	must.Equal(t, writeReceipt(receiptAt(a.Receipt), a) != nil, true)
 	must.Equal(t, string(testkit.Read(t, a.Receipt)), "stored")
 
 	path := filepath.Join(dir, "r.tar")
-	must.OK(t, writeReceipt(path, a))
+	must.OK(t, writeReceipt(receiptAt(path), a))
 	must.Contains(t, string(testkit.Read(t, path)), "the key")
 	info, err := os.Stat(path)
 	must.OK(t, err)

@@ -55,6 +55,9 @@ func NewRecord(h Header, counts [][]int32) (*Record, error) {
 	return r, nil
 }
 
+// Encoded returns the contents of the two files that [Record.Write] stores.
+func (r *Record) Encoded() (header, signals []byte) { return r.text, r.data }
+
 // Write stores a record that NewRecord built in dir: its header, and its signals in the file
 // of the first.
 func (r *Record) Write(dir string) error {

@@ -16,6 +16,7 @@ import (
 	"statnet/crypto/zk"
 	"statnet/internal/cli"
 	"statnet/internal/host"
+	"statnet/internal/output"
 	"statnet/lab/demo"
 	"statnet/roles/node"
 	"statnet/roles/operator/fleet"
@@ -90,6 +91,11 @@ func (f *flags) run(cmd *cobra.Command, globals cli.Globals) error {
 	if err != nil {
 		return err
 	}
+	plot := output.File{Flag: "--plot", Path: f.plot, Kind: output.Plot}
+	plot.Kind.IsPublic = true
+	if err := output.Check(plot); err != nil {
+		return err
+	}
 	if b.Binary, err = os.Executable(); err != nil {
 		return fmt.Errorf("find this program: %w", err)
 	}
@@ -128,10 +134,8 @@ func (f *flags) run(cmd *cobra.Command, globals cli.Globals) error {
 		if err := cli.Print(cmd.OutOrStdout(), globals.Output, r, r.rows()); err != nil {
 			return err
 		}
-		if f.plot != "" {
-			if err := os.WriteFile(f.plot, []byte(r.plot()), 0o644); err != nil {
-				return fmt.Errorf("write the plot: %w", err)
-			}
+		if err := plot.WriteBytes([]byte(r.plot())); err != nil {
+			return err
 		}
 	}
 	switch {

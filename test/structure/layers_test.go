@@ -48,6 +48,8 @@ var layers = []struct {
 	{"internal/fanout", nil},
 	// Files that must not change unnoticed; store and chain both keep some.
 	{"internal/disk", nil},
+	// The files that a user names. A refusal is a usage error.
+	{"internal/output", []string{"internal/cli", "internal/disk"}},
 	// These packages present a result; they do not compute it.
 	{"roles/querier/report/chart", nil},
 	{"roles/querier/report/names", []string{"config", "internal/bom", "internal/disk"}}, // names stay on this computer
