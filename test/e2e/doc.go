@@ -1,7 +1,7 @@
 // Package e2e tests the built binary end to end, with one process per node,
-// real files and sockets, exit codes and messages. The tests have the build tag
-// e2e, so `make test-all` runs them. The wards of `statnet up` are in test/up,
-// and the rolling updates in test/update.
+// real files and sockets, exit codes and messages. The tests that start it have
+// the build tag e2e, so `make test-all` runs them. The wards of `statnet up` are
+// in test/up, and the rolling updates in test/update.
 //
 // The sequence tests run a day of queries: mean over 2 and 8 hours, profile over 24, series over 3
 // and variance over 24. They move the window by five minutes and run them again. Every result must be
