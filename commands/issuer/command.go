@@ -153,6 +153,9 @@ func requestToken(cmd *cobra.Command, n *node.Node, j wire.JoinRequest, life tim
 	if err := checkVerifiersCanSign(cmd.Context(), n, j); err != nil {
 		return nil, err
 	}
+	if err := checkNoFormerPatient(cmd.Context(), n, j); err != nil {
+		return nil, err
+	}
 	to := n.Config.Renew
 	text, err := "", error(wire.NewError(wire.CodeUnavailable, "node.yaml names none"))
 	if to.On() {

@@ -55,18 +55,19 @@ type admission struct {
 	consent
 	officerKeys []string // key files of the signing officers
 	doctors     []string // queriers who may name a gateway's patients
+	isReturn    bool     // they may include former patients
 	folder      string   // of the signing node
 	// storeApproval stores a signature at the issuer, where the remaining signers find it.
 	storeApproval func(ctx context.Context, node string, a wire.Approval) error
 }
 
 // admit approves the join request of the node with this name.
-func admit(ctx context.Context, n *node.Node, name string, by review, officerKeys, doctors []string) (*Outcome, error) {
+func admit(ctx context.Context, n *node.Node, name string, by review, officerKeys, doctors []string, isReturn bool) (*Outcome, error) {
 	list, err := fetchJoinRequests(ctx, n)
 	if err != nil {
 		return nil, err
 	}
-	a := &admission{ledger: ledgerOf(n), consent: by.consent, officerKeys: officerKeys, doctors: doctors, folder: n.Config.Dir,
+	a := &admission{ledger: ledgerOf(n), consent: by.consent, officerKeys: officerKeys, doctors: doctors, isReturn: isReturn, folder: n.Config.Dir,
 		storeApproval: n.Dialer.Issuer(n.Config.Renew.Issuer).Sign}
 	return a.choose(ctx, list, name, by)
 }

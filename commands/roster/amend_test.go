@@ -121,7 +121,7 @@ func TestTheTreatingDoctorIsNeverTrimmed(t *testing.T) {
 		{movePatient("p-0010", "gw-2"), "gw-2"},
 		{movePatient("p-0010", "gw-1"), "gw-1"},
 		{dischargePatient("p-0010", defaultAccess), ""},
-		{admitPatient("p-0010", "gw-3", nil, ids("dr-a")), "gw-3"},
+		{asReturn(admitPatient("p-0010", "gw-3", nil, ids("dr-a"))), "gw-3"},
 	} {
 		warned := linesWith("! dr-a", w.do(step.amendment).Changes)
 		wantLines(t, without(warned, linesWith("! dr-a may query p-0010", warned)))
@@ -219,7 +219,7 @@ func TestReadmissionElsewhereCostsTheDoctorNothing(t *testing.T) {
 		w := newPolicyLedger(t, treating)
 		w.do(dischargePatient("p-0006", access))
 		w.Cut(2 * 3600_000)
-		wantLines(t, linesWith("! dr-a", w.do(admitPatient("p-0006", "gw-1", ids("room-1"), nil)).Changes))
+		wantLines(t, linesWith("! dr-a", w.do(asReturn(admitPatient("p-0006", "gw-1", ids("room-1"), nil))).Changes))
 		if !w.individual(1) || !w.individual(24) {
 			t.Errorf("with access for %s: want individual-level results over 1 h and over 24 h", access)
 		}

@@ -17,7 +17,7 @@ import (
 // assignPatients amends the policy to assign its patients to a gateway that is in the roster. If
 // officers' signatures are missing, it writes a proposal for them.
 func (a *admission) assignPatients(ctx context.Context) (*Outcome, error) {
-	out, err := amend(ctx, a.ledger, placePatients(a.JoinRequest, a.doctors), signing{keys: a.officerKeys, yes: a.yes})
+	out, err := amend(ctx, a.ledger, placePatients(a.JoinRequest, a.doctors, a.isReturn), signing{keys: a.officerKeys, yes: a.yes})
 	if err == nil && out.Preview {
 		return out, a.showUnsigned(out)
 	}
@@ -34,7 +34,7 @@ func (a *admission) previewPlacement(s *fsm.State) ([]string, error) {
 		}
 		return nil, nil
 	}
-	next, err := placePatients(a.JoinRequest, a.doctors).apply(s, ledgerTime(s))
+	next, err := placePatients(a.JoinRequest, a.doctors, a.isReturn).apply(s, ledgerTime(s))
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func (a *admission) previewPlacement(s *fsm.State) ([]string, error) {
 // placePatients returns the amendment that assigns a joining gateway its patients, and the patients
 // and server of a gateway that it replaces. New patients join every cohort that has all patients,
 // and every watch.
-func placePatients(j wire.JoinRequest, doctors []string) amendment {
+func placePatients(j wire.JoinRequest, doctors []string, isReturn bool) amendment {
 	_, id, _ := strings.Cut(j.Node, "/")
 	edit := func(s *fsm.State, c *config.Cluster, _ time.Time) error {
 		if _, ok := c.Gateway(id); !ok { // only in the preview
@@ -80,7 +80,8 @@ func placePatients(j wire.JoinRequest, doctors []string) amendment {
 		}
 		return grantDoctors(s, c, doctors, patients, awaitsFirstPatient(s))
 	}
-	return amendment{name: id + "-patients", edit: edit, done: id + " has its patients"}
+	return amendment{name: id + "-patients", edit: edit, done: id + " has its patients", isReturn: isReturn,
+		ifTaken: "repeat statnet token create without that pseudonym, and enrol " + id + " anew with that token"}
 }
 
 // leastUsedServer returns the server with the fewest gateways, not counting the gateway but.

@@ -57,7 +57,7 @@ func TestEveryCommandThatAdmitsIncludesTheWatch(t *testing.T) {
 	for name, a := range map[string]amendment{
 		"patient admit":                admitPatient("p-0010", "gw-1", nil, ids("dr-a")),
 		"patient admit --doctor watch": admitPatient("p-0010", "gw-1", nil, ids("dr-a watch")),
-		"roster approve":               placePatients(*joining, ids("dr-a")),
+		"roster approve":               placePatients(*joining, ids("dr-a"), false),
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newPatchHome(t, oneOfficer, treating)

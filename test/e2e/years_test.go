@@ -189,8 +189,12 @@ func (w *oldWard) command(build string, args ...string) *exec.Cmd {
 }
 
 func (w *oldWard) admit(build, patient string) *exec.Cmd {
-	return w.command(build, "patient", "admit", patient, "--gateway", "gw-1", "--doctor", "dr-a",
-		"--officer-key", filepath.Join(w.files.Dir, "officers", "dpo-1.key"), "--yes")
+	args := []string{"patient", "admit", patient, "--gateway", "gw-1", "--doctor", "dr-a",
+		"--officer-key", filepath.Join(w.files.Dir, "officers", "dpo-1.key"), "--yes"}
+	if patient == w.lastDischarged {
+		args = append(args, "--again")
+	}
+	return w.command(build, args...)
 }
 
 // measure admits a patient, and reports the time of the command.

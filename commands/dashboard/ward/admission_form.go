@@ -161,10 +161,10 @@ func (s *Pages) serveForm(action string) http.HandlerFunc {
 func (s *Pages) newForm(typed url.Values, census health.Census) formPage {
 	if typed.Get("action") == admitForm {
 		typed.Set("patient", s.freePseudonym(census))
+		typed["doctor"], typed["ecg"] = usualDoctors(s.roster())
 	}
 	p := s.formOf(typed, census)
 	if p.IsAdmission() {
-		typed["doctor"], typed["ecg"] = usualDoctors(s.roster())
 		p.Pending = s.unfinishedAdmissions(census)
 	}
 	if len(p.Gateways) == 1 {

@@ -134,6 +134,11 @@ func (s *Pages) readForm(ctx context.Context, typed url.Values) (q roster.Reques
 	if q.Patch, wrong = typedStrap(typed); wrong != nil || q.Action != roster.Admit {
 		return q, wrong
 	}
+	if q.IsReturn && !typed.Has("doctor") && !typed.Has("ecg") {
+		if wrong := s.proposeFormerDoctors(typed); wrong != nil {
+			return q, wrong
+		}
+	}
 	q.Doctors, q.ECG = typed["doctor"], typed["ecg"]
 	return q, checkDoctors(q, doctorsIn(s.roster()))
 }
@@ -272,6 +277,15 @@ func checkReturn(typed url.Values) *mistake {
 	}
 	typed.Set("patient", id)
 	return nil
+}
+
+// proposeFormerDoctors ticks the doctors of her last stay, whom the empty form could not know.
+func (s *Pages) proposeFormerDoctors(typed url.Values) *mistake {
+	var err error
+	s.ledger.View(func(state *fsm.State) {
+		typed["doctor"], typed["ecg"], err = roster.FormerDoctors(state, typed.Get("patient"))
+	})
+	return explainReturn(err, typed.Get("patient"))
 }
 
 // explainReturn words the refusal of a pseudonym that is no former resident's, or returns nil.

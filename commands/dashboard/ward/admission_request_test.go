@@ -70,6 +70,24 @@ func TestAFormerResidentIsAdmittedAgain(t *testing.T) {
 	must.Lacks(t, r.page("/ward"), "was not made")
 }
 
+func TestAdmitAgainProposesHerOwnDoctors(t *testing.T) {
+	r := openStaffRoom(t, 1, "dr-b")
+	r.insert("dpo-1")
+	first := admissionTo("12")
+	first.Set("doctor", "dr-b")
+	first.Set("ecg", "dr-b")
+	r.sign(r.preview(first), "dpo-1")
+	r.sign(r.preview(dischargeOf("p-0005")), "dpo-1")
+	admitAgain := func(patient string) string {
+		return r.fill(r.open("/ward/readmit"), "patient", patient, "room", "30", "gateway", "gw-1").page
+	}
+	page := admitAgain("p-0005")
+	mustHave(t, page, "dr-b may query all her earlier recordings (1 stay), with ECG.")
+	must.Lacks(t, page, "dr-a may query all")
+	mustHave(t, admitAgain("p-0050"), "No resident has had the pseudonym p-0050.")
+	mustHave(t, admitAgain("p-0001"), "A present resident has the pseudonym p-0001.")
+}
+
 func TestHerOldRoomDoesNotSurviveAReturnThatNamesNone(t *testing.T) {
 	r := openStaffRoom(t, 2)
 	r.insert("dpo-1", "dpo-2")

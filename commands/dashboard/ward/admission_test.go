@@ -47,7 +47,7 @@ type staffRoom struct {
 	stick  string                    // the folder that stands for a mounted stick
 }
 
-func openStaffRoom(t *testing.T, signatures int) *staffRoom {
+func openStaffRoom(t *testing.T, signatures int, moreDoctors ...string) *staffRoom {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("runs a verifier")
@@ -62,7 +62,7 @@ func openStaffRoom(t *testing.T, signatures int) *staffRoom {
 			r.keys[id], c.Officers = key, append(c.Officers, config.Officer{ID: id, RecordKey: config.Hex(key.Public())})
 		}
 		must.OK(t, numbered.Lend(c, 7, "p-0001"))
-	}, Queriers: []string{"dr-a", "watch"}})
+	}, Queriers: append([]string{"dr-a", "watch"}, moreDoctors...)})
 	must.OK(t, w.Server.Close())
 	v, err := verifier.Open(wardtest.Open(t, w.Written, "v1"), w.API, w.Raft, verifier.WithHeartbeat(50*time.Millisecond))
 	must.OK(t, err)
