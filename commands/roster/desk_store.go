@@ -45,7 +45,7 @@ type deskEntry struct {
 	Patient  string           `json:"patient"`
 	Action   Action           `json:"action"`
 	Returned []numbered.Patch `json:"returned,omitempty"`
-	Warnings []string         `json:"warnings,omitempty"`
+	Warnings []string         `json:"warnings,omitempty"` // unused; a change that 0.12 stored may have the key
 	Form     url.Values       `json:"form,omitempty"`
 }
 
@@ -62,7 +62,7 @@ func (d *Desk) write(c *Change) error {
 	if err != nil {
 		return err
 	}
-	p.Approvals, p.Desk = encodeApprovals(c.approvals), &deskEntry{c.Patient, c.Action, c.Returned, c.formWarnings, c.Form}
+	p.Approvals, p.Desk = encodeApprovals(c.approvals), &deskEntry{Patient: c.Patient, Action: c.Action, Returned: c.Returned, Form: c.Form}
 	if err := disk.MakeFolder(d.folder); err != nil {
 		return fmt.Errorf("store the change: %w", err)
 	}
@@ -134,7 +134,7 @@ func (d *Desk) load(file string) (*Change, error) {
 	case !isDescribed:
 		c.Fingerprint, c.Patient, c.Action, c.Returned = p.fingerprint(), p.Desk.Patient, p.Desk.Action, p.Desk.Returned
 	}
-	c.Form, c.formWarnings = p.Desk.Form, p.Desk.Warnings
+	c.Form = p.Desk.Form
 	return c, nil
 }
 

@@ -83,6 +83,28 @@ func TestTheDeskShowsWhatTheCommandDoes(t *testing.T) {
 	}
 }
 
+func TestADoctorGetsTheECGOnlyIfItIsTicked(t *testing.T) {
+	for name, rules := range map[string][]string{
+		"in her only rule": {strings.Replace(treating, "[mean]", "[mean, course, ecg], signals: [rr, hr]", 1)},
+		"in a second rule": {strings.Replace(treating, "[mean]", "[mean, course], signals: [rr, hr]", 1), "querier: dr-a, statistics: [course, ecg], signals: [rr, hr], patients: [" + sixPatients + "]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newPatchHome(t, oneOfficer, rules...)
+			for i, ecg := range []string{"dr-a", "", "", "dr-a"} {
+				r := admissionOf(fmt.Sprintf("p-001%d", i), numbered.None)
+				r.ECG = ids(ecg)
+				shown := h.preview(r)
+				wantLines(t, linesWith("! dr-a", shown.Lines))
+				h.mustSign(shown, "dpo-1", true)
+				must.Equal(t, readersOf(h.State.Cluster(), r.Patient), []Reader{{ID: "dr-a", ECG: ecg != ""}})
+			}
+			h.mustRun(admitPatient("p-0010", "gw-1", ids("room-1"), ids("dr-a")))
+			must.Equal(t, readersOf(h.State.Cluster(), "p-0010"), []Reader{{ID: "dr-a", ECG: true}})
+			must.Equal(t, len(h.State.Cluster().Rules("dr-a")), 2)
+		})
+	}
+}
+
 func TestTwoAdmissionsUnderOnePseudonymAreNoSwap(t *testing.T) {
 	level.SkipIfQuick(t)
 	h := newPatchHome(t, oneOfficer, treating)
@@ -187,15 +209,4 @@ func TestADamagedChangeIsReportedAndStopsNoOther(t *testing.T) {
 func TestTheKeysOfAStoredChangeStay(t *testing.T) {
 	testkit.StoredKeys(t, "testdata/stored-keys.txt", "json", map[string]reflect.Type{"desk": reflect.TypeFor[deskEntry]()})
 	must.Equal(t, []Action{Admit, ChangePatch, Move, Discharge}, []Action{0, 1, 2, 3})
-}
-
-func TestTheDeskWarnsOfECGThatWasNotTicked(t *testing.T) {
-	level.SkipIfQuick(t)
-	for statistics, want := range map[string]int{"[course, ecg]": 1, "[course]": 0} {
-		h := newPatchHome(t, oneOfficer, strings.Replace(treating, "[mean]", statistics, 1))
-		r := admissionOf("p-0010", 1)
-		must.Equal(t, len(linesWith("! dr-a gets the ECG", h.preview(r).Lines)), 0)
-		r.ECG = nil
-		must.Equal(t, len(linesWith("! dr-a gets the ECG", h.stored(h.preview(r)).Lines)), want)
-	}
 }

@@ -16,8 +16,9 @@ import (
 
 // grantDoctors lets the doctors query the patients by name in next, in which the patients have
 // already joined their cohorts. The doctors of an empty ward's first patients may also query the
-// cohort "all" that begins with them, because no rule could name it earlier.
-func grantDoctors(s *fsm.State, next *config.Cluster, doctors, patients []string, firstPatients bool) error {
+// cohort "all" that begins with them, because no rule could name it earlier. Only the doctors
+// in ecg join a rule that has the ECG.
+func grantDoctors(s *fsm.State, next *config.Cluster, doctors, patients []string, firstPatients bool, ecg ...string) error {
 	now := s.Cluster()
 	for _, doctor := range doctors {
 		if err := checkQuerier(next, "--doctor", doctor); err != nil {
@@ -37,9 +38,28 @@ func grantDoctors(s *fsm.State, next *config.Cluster, doctors, patients []string
 				addToTreatingRules(now, next, doctor, p)
 			}
 			keepIndividualLevel(now, next, doctor, p)
+			if !slices.Contains(ecg, doctor) && !slices.Contains(patientsWithECG(now.Rules(doctor)), p) {
+				withholdECG(next, doctor, p)
+			}
 		}
 	}
 	return nil
+}
+
+// withholdECG moves a patient from each of a doctor's rules that has the ECG to one that differs only in lacking it.
+func withholdECG(c *config.Cluster, doctor, patient string) {
+	var plain []config.Rule
+	for _, r := range clinicalRules(c, doctor) {
+		if slices.Contains(r.Statistics, config.ECG) && slices.Contains(r.Patients, patient) {
+			own := *r
+			own.Cohorts, own.Patients, own.Former = nil, []string{patient}, nil
+			own.Statistics = without(r.Statistics, []string{config.ECG})
+			r.Patients, plain = without(r.Patients, own.Patients), append(plain, own)
+		}
+	}
+	for _, r := range plain {
+		c.Policy = addRule(c.Policy, r, false)
+	}
 }
 
 // addFirstRule adds a rule for a querier who treats nobody. It has only the statistics and signals of her remaining

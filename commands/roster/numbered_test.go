@@ -128,7 +128,7 @@ func TestAPatchFollowsAPatientsStay(t *testing.T) {
 
 func TestThePreviewNamesECGThroughAnExistingRule(t *testing.T) {
 	h := newPatchHome(t, oneOfficer, strings.Replace(treating, "[mean]", "[course, ecg]", 1))
-	wantLines(t, linesWith("+ dr-a may", h.mustRun(admitWith("p-0010", "gw-1", 1)).Changes), "+ dr-a may see the ECG of p-0010")
+	wantLines(t, linesWith("+ dr-a may", h.mustRun(admitPatient("p-0010", "gw-1", nil, ids("dr-a"), "dr-a")).Changes), "+ dr-a may see the ECG of p-0010")
 }
 
 func TestReturningAPatchNeedsNoReport(t *testing.T) {
