@@ -44,7 +44,7 @@ Afterwards, restart the issuer and take the root key offline again: no node need
 			}
 			root, err := pki.LoadCA(setup.Cluster.Name, filepath.Join(ca, "root.pem"), filepath.Join(ca, "root.key"), time.Now())
 			if err != nil {
-				return cli.Usagef("ls "+ca, "--ca %s: %v", ca, err)
+				return cli.Usagef("ls "+cli.QuotePath(ca), "--ca %s: %v", ca, err)
 			}
 			if !slices.ContainsFunc(setup.Cluster.Roots, func(r config.Hex) bool { return r.String() == root.RootDigest() }) {
 				return cli.Usagef("statnet issuer create --help", "--ca %s: is the root of another cluster", ca)

@@ -273,7 +273,7 @@ func Again(ctx context.Context, t *pki.Token, cfg *config.Node) (*Outcome, error
 func explainDir(dir string, err error) error {
 	if _, ok := errors.AsType[*provision.NotEmptyError](err); ok {
 		return &cli.Error{Code: cli.Usage, What: fmt.Sprintf("--dir %s: the directory is not empty", dir), Err: err,
-			Cause: "a node's keys are never overwritten", Next: "choose another --dir; a node that only needs a new certificate: statnet enroll TOKEN --again --config " + filepath.Join(dir, provision.NodeFile)}
+			Cause: "a node's keys are never overwritten", Next: "choose another --dir; a node that only needs a new certificate: statnet enroll TOKEN --again --config " + cli.QuotePath(filepath.Join(dir, provision.NodeFile))}
 	}
 	return nodeconfig.Explain("write "+dir, dir, err)
 }
