@@ -211,7 +211,7 @@ func TestThePreviewShowsARevival(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	handAround(t, l, made(t, l, PolicyChange{Document: policyText(l.State), For: config.Duration(time.Hour)}.body))
 	for _, want := range []string{"~ the policy was to end at 2026-11-18T12:10:00Z, and now has no end", "~ the policy ended at 2026-11-18T12:10:00Z; queries are allowed again"} {
-		wantLines(t, made(t, l, PolicyChange{Document: policyText(l.State)}.body).changes(l.State)[:1], want)
+		wantLines(t, made(t, l, PolicyChange{Document: policyText(l.State), IsEndless: true}.body).changes(l.State)[:1], want)
 		l.Cut(3600_000)
 	}
 }
