@@ -47,7 +47,7 @@ func scoreDir(w, warn io.Writer, refDir, detDir string, o scoreOptions) error {
 		fmt.Fprintln(warn, "missing detections:", cli.Printable(strings.Join(missing, " ")))
 		if !o.allowMissing || len(recs) == 0 {
 			return &cli.Error{Code: cli.Partial, What: fmt.Sprintf("no detections of %s in %s", cli.Count(len(missing), "record"), detDir),
-				Cause: "statnet ecg detect was not run on them", Next: "statnet ecg detect RECORD... --samples-only --out-dir " + detDir}
+				Cause: "statnet ecg detect was not run on them", Next: "statnet ecg detect RECORD... --samples-only --out-dir " + cli.QuotePath(detDir)}
 		}
 	}
 	view := "ec57"

@@ -120,7 +120,7 @@ func (o synthOptions) addNoise(name string) error {
 	}
 	rec, err := wfdb.Open(o.record)
 	if err != nil {
-		return badInput(err, "ls "+filepath.Dir(o.record))
+		return badInput(err, "ls "+cli.QuotePath(filepath.Dir(o.record)))
 	}
 	labels, err := fs.ReadFile(wfdb.Disk, strings.TrimSuffix(o.record, ".hea")+".atr")
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"statnet/ecg"
+	"statnet/internal/cli"
 )
 
 // maxTuningBytes bounds a tuning file. It has 18 keys, and the parser's time grows with the square of their number.
@@ -22,7 +23,7 @@ func readTuning(path string) (t ecg.Tuning, err error) {
 	}
 	data, err := readAtMost(path, maxTuningBytes)
 	if err != nil {
-		return t, badInput(fmt.Errorf("read tuning: %w", err), "ls "+filepath.Dir(path))
+		return t, badInput(fmt.Errorf("read tuning: %w", err), "ls "+cli.QuotePath(filepath.Dir(path)))
 	}
 	// Strict: an unknown or repeated key is an error with its line.
 	if err := yaml.UnmarshalWithOptions(data, &t, yaml.Strict()); err != nil {

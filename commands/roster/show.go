@@ -123,7 +123,7 @@ func (s Roster) rows() cli.Rows {
 	for _, w := range s.Waiting {
 		role, _, _ := strings.Cut(w.Path, "/")
 		r.Notes = append(r.Notes, fmt.Sprintf("awaits approval: %s, record key %s; %s: sudo statnet roster approve %s%s",
-			w.Path, w.Key, node.ApprovalHint(role), w.Path, fingerprintFlag(w.Path, w.Fingerprint)))
+			w.Path, w.Key, node.ApprovalHint(role), cli.QuotePath(w.Path), fingerprintFlag(w.Path, w.Fingerprint)))
 	}
 	return r
 }
