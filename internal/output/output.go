@@ -142,12 +142,17 @@ func (f File) Write(write func(io.Writer) error) error {
 	if err := store(path, write); err != nil {
 		return err
 	}
+	GiveToInvoker(path)
+	return nil
+}
+
+// GiveToInvoker makes a file that root has written under sudo belong to the user who typed the command.
+func GiveToInvoker(path string) {
 	uid, errUID := strconv.Atoi(os.Getenv("SUDO_UID"))
 	gid, errGID := strconv.Atoi(os.Getenv("SUDO_GID"))
 	if os.Geteuid() == 0 && errUID == nil && errGID == nil {
 		_ = os.Lchown(path, uid, gid) // a stick or a share may refuse this, and root still has the file
 	}
-	return nil
 }
 
 // WriteBytes is [File.Write] for content that is in memory.

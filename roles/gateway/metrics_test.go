@@ -10,7 +10,6 @@ import (
 	"statnet/chain/record"
 	"statnet/ecg/ble"
 	"statnet/roles/gateway/intake"
-	"statnet/test/must"
 )
 
 // TestMetrics checks the gateway's own metrics before and after its backlog is accepted.
