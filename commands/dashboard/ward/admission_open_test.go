@@ -537,3 +537,21 @@ func TestCheckAgainGivesAnotherPseudonymIfTheFormsHasGone(t *testing.T) {
 	r.sign(addressOfChange(first), "dpo-1")
 	mustHave(t, r.press(change, "again", "").page, "Admit the resident in Room 12?", "p-0006", "already has a resident: p-0005")
 }
+
+func TestACorrectedPseudonymDoesNotKeepTheOthersDoctors(t *testing.T) {
+	r := openStaffRoom(t, 1, "dr-b")
+	r.insert("dpo-1")
+	first := admissionTo("12")
+	first.Set("doctor", "dr-b")
+	first.Set("ecg", "dr-b")
+	r.sign(r.preview(first), "dpo-1")
+	r.sign(r.preview(dischargeOf("p-0005")), "dpo-1") // only dr-b's
+	r.sign(r.preview(dischargeOf("p-0004")), "dpo-1") // only dr-a's
+
+	mistyped := r.fill(r.open("/ward/readmit"), "patient", "p-0005", "room", "30", "gateway", "gw-1")
+	form := r.browse(http.MethodPost, mistyped.address+"/edit", nil)
+	page := r.fill(form, "patient", "p-0004", "room", "30", "gateway", "gw-1").page
+	mustHave(t, page, "Admit p-0004 again")
+	must.Lacks(t, page, "dr-b may query all her earlier recordings")
+	mustHave(t, page, "dr-a may query all her earlier recordings")
+}

@@ -134,12 +134,12 @@ func (s *Pages) readForm(ctx context.Context, typed url.Values) (q roster.Reques
 	if q.Patch, wrong = typedStrap(typed); wrong != nil || q.Action != roster.Admit {
 		return q, wrong
 	}
+	q.Doctors, q.ECG = typed["doctor"], typed["ecg"]
 	if q.IsReturn && !typed.Has("doctor") && !typed.Has("ecg") {
-		if wrong := s.proposeFormerDoctors(typed); wrong != nil {
+		if wrong := s.proposeFormerDoctors(&q); wrong != nil {
 			return q, wrong
 		}
 	}
-	q.Doctors, q.ECG = typed["doctor"], typed["ecg"]
 	return q, checkDoctors(q, doctorsIn(s.roster()))
 }
 
@@ -279,13 +279,14 @@ func checkReturn(typed url.Values) *mistake {
 	return nil
 }
 
-// proposeFormerDoctors ticks the doctors of her last stay, whom the empty form could not know.
-func (s *Pages) proposeFormerDoctors(typed url.Values) *mistake {
+// proposeFormerDoctors gives a return the doctors of her last stay. It leaves the form unticked, so that
+// they do not pass to another resident if the pseudonym is corrected.
+func (s *Pages) proposeFormerDoctors(q *roster.Request) *mistake {
 	var err error
 	s.ledger.View(func(state *fsm.State) {
-		typed["doctor"], typed["ecg"], err = roster.FormerDoctors(state, typed.Get("patient"))
+		q.Doctors, q.ECG, err = roster.FormerDoctors(state, q.Patient)
 	})
-	return explainReturn(err, typed.Get("patient"))
+	return explainReturn(err, q.Patient)
 }
 
 // explainReturn words the refusal of a pseudonym that is no former resident's, or returns nil.
