@@ -100,7 +100,9 @@ func TestADoctorGetsTheECGOnlyIfItIsTicked(t *testing.T) {
 			}
 			h.mustRun(admitPatient("p-0010", "gw-1", ids("room-1"), ids("dr-a")))
 			must.Equal(t, readersOf(h.State.Cluster(), "p-0010"), []Reader{{ID: "dr-a", ECG: true}})
-			must.Equal(t, len(h.State.Cluster().Rules("dr-a")), 2)
+			rules := h.State.Cluster().Rules("dr-a")
+			must.Equal(t, len(rules), 2)
+			must.Equal(t, max(len(rules[0].Patients), len(rules[1].Patients)), 10) // so that one query can have all
 		})
 	}
 }

@@ -46,19 +46,33 @@ func grantDoctors(s *fsm.State, next *config.Cluster, doctors, patients []string
 	return nil
 }
 
-// withholdECG moves a patient from each of a doctor's rules that has the ECG to one that differs only in lacking it.
+// withholdECG moves a patient from each of a doctor's rules that has the ECG to one that differs only in lacking it. That
+// names the other patients too, because a query must fit one rule.
 func withholdECG(c *config.Cluster, doctor, patient string) {
 	var plain []config.Rule
 	for _, r := range clinicalRules(c, doctor) {
 		if slices.Contains(r.Statistics, config.ECG) && slices.Contains(r.Patients, patient) {
 			own := *r
-			own.Cohorts, own.Patients, own.Former = nil, []string{patient}, nil
+			own.Cohorts, own.Former = nil, nil
 			own.Statistics = without(r.Statistics, []string{config.ECG})
-			r.Patients, plain = without(r.Patients, own.Patients), append(plain, own)
+			r.Patients, plain = without(r.Patients, []string{patient}), append(plain, own)
 		}
 	}
 	for _, r := range plain {
 		c.Policy = addRule(c.Policy, r, false)
+	}
+}
+
+// joinECGRules is the reverse of [withholdECG]. It names a patient in each of a doctor's rules that adds only the ECG to her rights.
+func joinECGRules(c *config.Cluster, doctor, patient string) {
+	for _, r := range clinicalRules(c, doctor) {
+		isHerTwin := func(o config.Rule) bool {
+			return slices.Contains(o.Patients, patient) && o.Purpose == clinical && sameLimits(o, *r) && sameSet(o.Signals, r.Signals) &&
+				sameSet(o.Statistics, without(r.Statistics, []string{config.ECG}))
+		}
+		if len(r.Patients) > 0 && slices.ContainsFunc(c.Rules(doctor), isHerTwin) && slices.Contains(r.Statistics, config.ECG) {
+			r.Patients = union(r.Patients, []string{patient})
+		}
 	}
 }
 
