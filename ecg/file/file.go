@@ -71,7 +71,8 @@ func (r *Recording) CheckCertain() error {
 	if r.ECG == nil {
 		reading.Meaning, reading.Options.Content = r.reading.Meaning, r.reading.Options.Content
 	}
-	return &table.Ambiguity{Reason: "no result could show this doubt: " + strings.Join(r.Doubts, ", and "), Readings: []table.Reading{reading}}
+	const remedy = "; correct the file or leave it out, because no result could show this doubt: once it is declared, any false beats distort the figures without a mark"
+	return &table.Ambiguity{Reason: strings.Join(r.Doubts, ", and ") + remedy, Readings: []table.Reading{reading}}
 }
 
 // openPlain opens one of o.files that is in no container. An ambiguity offers only readings that work

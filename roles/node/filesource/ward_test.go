@@ -186,7 +186,7 @@ func TestNoiseAndAReplacedStartAreNamed(t *testing.T) {
 	}
 	testkit.Write(t, filepath.Join(s.dir, "noise.dat"), noise)
 	testkit.Write(t, filepath.Join(s.dir, "noise.hea"), "noise 1 250 0 22:30:00 14/03/2024\nnoise.dat 16 200 16 0 0 0 0 ECG\n")
-	must.Contains(t, refusal(t, s.prepare()), "no result could show this doubt: ", "if it holds an ECG, write source: {kind: wfdb, file: 'noise', content: ecg}")
+	must.Contains(t, refusal(t, s.prepare()), "correct the file or leave it out", "if it holds an ECG, write source: {kind: wfdb, file: 'noise', content: ecg}")
 	s.Ward.Gateways[0].Patches[0].Source.Content = "ecg"
 	must.OK(t, s.prepare())
 	must.Contains(t, s.said.String(), "p-1: the file's own start, 2024-03-14 22:30:00, is replaced")
