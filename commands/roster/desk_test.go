@@ -95,6 +95,7 @@ func TestADoctorGetsTheECGOnlyIfItIsTicked(t *testing.T) {
 				r.ECG = ids(ecg)
 				shown := h.preview(r)
 				wantLines(t, linesWith("! dr-a", shown.Lines))
+				wantLines(t, linesWith("+ dr-a", shown.Summary.Notes))
 				h.mustSign(shown, "dpo-1", true)
 				must.Equal(t, readersOf(h.State.Cluster(), r.Patient), []Reader{{ID: "dr-a", ECG: ecg != ""}})
 			}
@@ -105,6 +106,24 @@ func TestADoctorGetsTheECGOnlyIfItIsTicked(t *testing.T) {
 			must.Equal(t, max(len(rules[0].Patients), len(rules[1].Patients)), 10) // so that one query can have all
 		})
 	}
+}
+
+func TestTheTwinOfARuleWithTheECG(t *testing.T) {
+	withECG := config.Rule{Querier: "dr-a", Purpose: clinical, Statistics: ids("mean ecg"), Patients: ids("p-1"), Budget: 1000}
+	twin := withECG
+	twin.Statistics, twin.Patients = ids("mean"), ids("p-1 p-2")
+	strict := twin
+	strict.Patients, strict.Budget = ids("p-2"), 5
+	clusterOf := func(rules ...config.Rule) *config.Cluster {
+		return &config.Cluster{Queriers: []config.Querier{{ID: "dr-a"}}, Policy: rules}
+	}
+
+	c := clusterOf(withECG, strict, twin)
+	joinECGRules(c, "dr-a", "p-2")
+	must.Equal(t, c.Policy[0].Patients, ids("p-1")) // it would lift her stricter limits
+
+	must.Equal(t, remainingNames(clusterOf(withECG, twin), clusterOf(twin)), []string{"  dr-a may still query p-1 by another rule"})
+	must.Equal(t, remainingNames(clusterOf(withECG, twin), clusterOf(strict)), nil)
 }
 
 func TestTwoAdmissionsUnderOnePseudonymAreNoSwap(t *testing.T) {

@@ -70,7 +70,9 @@ func joinECGRules(c *config.Cluster, doctor, patient string) {
 			return slices.Contains(o.Patients, patient) && o.Purpose == clinical && sameLimits(o, *r) && sameSet(o.Signals, r.Signals) &&
 				sameSet(o.Statistics, without(r.Statistics, []string{config.ECG}))
 		}
-		if len(r.Patients) > 0 && slices.ContainsFunc(c.Rules(doctor), isHerTwin) && slices.Contains(r.Statistics, config.ECG) {
+		hasOtherLimits := func(o config.Rule) bool { return slices.Contains(o.Patients, patient) && !sameLimits(o, *r) }
+		addsOnlyECG := slices.ContainsFunc(c.Rules(doctor), isHerTwin) && !slices.ContainsFunc(c.Rules(doctor), hasOtherLimits)
+		if addsOnlyECG && len(r.Patients) > 0 && slices.Contains(r.Statistics, config.ECG) {
 			r.Patients = union(r.Patients, []string{patient})
 		}
 	}
