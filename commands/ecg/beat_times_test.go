@@ -57,7 +57,7 @@ func TestCoarseTimesBesideIntervalsAreNoDoubt(t *testing.T) {
 	must.Equal(t, eventFigures(t, timedList("time,rr", "%.1f,%d", 1)).Doubt, "")
 }
 
-func TestLabelsOfAnnotationsGetACaution(t *testing.T) {
+func TestLabelsOfAnnotationsCastADoubt(t *testing.T) {
 	level.SkipIfQuick(t)
 	for label, isBeat := range map[string]bool{"+": false, "~": false, "x": false, "!": false, "|": false, "V": true, "/": true} {
 		text := beatTimes("      Time   Sample #  Type  Sub Chan  Num\n", func(i int, s float64) string {
@@ -65,7 +65,7 @@ func TestLabelsOfAnnotationsGetACaution(t *testing.T) {
 		})
 		out, said, err := execute("events", written(t, "list.txt", text))
 		must.OK(t, err)
-		must.ContainsIf(t, out, "CAUTION: the labels of annotations are not read", !isBeat)
+		must.ContainsIf(t, out, "Reason: the labels of annotations are not read", !isBeat)
 		must.ContainsIf(t, said, "microseconds", false)
 	}
 }
