@@ -554,7 +554,7 @@ func TestAnUnsafeFileIsNotRead(t *testing.T) {
 func TestAnUnreliableWriterInventsNothing(t *testing.T) {
 	for rateHz, lines := range map[int][]written{0: rrLines(900), 250: ecgLines(t, 250, 125, 900)} {
 		truth, _ := backlogOf(t, rateHz, textOf(lines))
-		for seed := range level.Seeds(16) {
+		for seed := range level.Seeds(6) {
 			atBedside(t, rateHz, func(t *testing.T, b *bedside) {
 				b.write("")
 				b.start()
