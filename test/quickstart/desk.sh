@@ -85,7 +85,7 @@ await inside home journalctl --unit own-dashboard --grep '^open http'
 inside home systemctl stop own-dashboard
 [ -z "$(inside home find $ward/operator/data ! -user statnet-op-1)" ] || fail "the operator's data has files of another user"
 on home "sudo systemctl stop statnet-ward-issuer@op-1"
-has_remedy() { click nurse | grep 'sudo statnet up; if it runs: sudo journalctl -u statnet-ward-issuer@op-1'; }
+has_remedy() { click nurse | grep 'For the operator: sudo statnet up; statnet status prints the steps'; }
 await has_remedy
 inside home sh -c "mkdir /mnt/nas && mount -t tmpfs -o mode=755 nas /mnt/nas"
 on home "sudo statnet up --backup-to /mnt/nas" > /dev/null
