@@ -81,7 +81,7 @@ func placePatients(j wire.JoinRequest, doctors []string, isReturn bool) amendmen
 		return grantDoctors(s, c, doctors, patients, awaitsFirstPatient(s))
 	}
 	return amendment{name: id + "-patients", edit: edit, done: id + " has its patients", isReturn: isReturn,
-		ifTaken: "repeat statnet token create without that pseudonym, and enrol " + id + " anew with that token"}
+		ifTaken: "repeat statnet token create without that pseudonym, and enrol " + id + " again with that token"}
 }
 
 // leastUsedServer returns the server with the fewest gateways, not counting the gateway but.
