@@ -2,16 +2,14 @@ package seeded
 
 import (
 	"bytes"
-	"context"
-	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -58,55 +56,95 @@ func (f Fault) find(t *testing.T, module string) string {
 	return files[0]
 }
 
-// TestFaultsAreCaught runs each named test over the source with its fault, and
-// wants it to fail; run it with make seeded, STATNET_SEEDED=WORD takes the faults
-// whose name or package holds WORD.
+// TestFaultsAreCaught requires each named test to pass without a fault, and to fail with its own.
+// STATNET_SEEDED=WORD chooses the faults whose name or package contains the word.
 func TestFaultsAreCaught(t *testing.T) {
 	only := os.Getenv("STATNET_SEEDED")
 	if only == "" {
-		t.Skip("builds a package again for each fault: run make seeded")
+		t.Skip("builds the packages again: run make seeded")
 	}
 	module, err := filepath.Abs(root)
 	must.OK(t, err)
-	for _, f := range Faults {
-		if only != "" && only != "all" && !strings.Contains(f.Name, only) && !strings.Contains(f.In, only) {
-			continue
-		}
-		t.Run(f.Name, func(t *testing.T) { caught(t, module, f) })
+	chosen := slices.DeleteFunc(slices.Clone(Faults), func(f Fault) bool {
+		return only != "all" && !strings.Contains(f.Name, only) && !strings.Contains(f.In, only)
+	})
+	if len(chosen) == 0 {
+		t.Fatalf("no fault has %q in its name or package", only)
+	}
+	shared, others := switchable(t, module, chosen)
+	byPackage := map[string][]Fault{}
+	for _, f := range chosen {
+		byPackage[f.Pkg] = append(byPackage[f.Pkg], f)
+	}
+	for _, pkg := range slices.Sorted(maps.Keys(byPackage)) {
+		t.Run(pkg, func(t *testing.T) {
+			dir := filepath.Join(module, pkg)
+			tests := build(t, dir, shared)
+			tests.mustPass(t, byPackage[pkg])
+			for _, f := range byPackage[pkg] {
+				t.Run(f.Name, func(t *testing.T) {
+					if slices.Contains(others, f) {
+						build(t, dir, f.alone(t, module)).mustCatch(t, f)
+						return
+					}
+					tests.mustCatch(t, f)
+				})
+			}
+		})
 	}
 }
 
-func caught(t *testing.T, module string, f Fault) {
-	overlay := seed(t, module, f)
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	defer cancel()
-	start := time.Now()
-	cmd := exec.CommandContext(ctx, "go", "test", "-tags=e2e", "-overlay="+overlay, "-count=1", "-vet=off", "-failfast", "-timeout=4m", "-run=^"+f.Test+"$", "./"+f.Pkg)
-	cmd.Dir = module
+// suite is the compiled tests of the package in dir.
+type suite struct{ dir, program string }
+
+func build(t *testing.T, dir string, source overlay) suite {
+	s := suite{dir, filepath.Join(t.TempDir(), filepath.Base(dir)+".test")}
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-c", "-tags=e2e", "-vet=off", "-overlay="+source.write(t), "-o", s.program)
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("the source with the faults does not build: %v\n%s", err, out)
+	}
+	return s
+}
+
+// run runs the tests that match a pattern, with the fault of that id.
+func (s suite) run(t *testing.T, fault, pattern string, flags ...string) (string, error) {
+	cmd := exec.CommandContext(t.Context(), s.program, append(flags, "-test.failfast", "-test.timeout=10m", "-test.run=^("+pattern+")$")...)
+	cmd.Dir = s.dir
+	cmd.Env = append(cmd.Environ(), envFault+"="+fault)
 	out, err := cmd.CombinedOutput()
-	text := string(out)
-	switch {
-	case err == nil && (strings.Contains(text, "[no test") || strings.Contains(text, "SKIP")):
-		testkit.Unavailable(t, "%s did not run:\n%s", f.Test, text)
-	case err == nil:
-		t.Errorf("%s.%s passes with this fault:\n%s", f.Pkg, f.Test, text)
-	case strings.Contains(text, "[build failed]") || strings.Contains(text, "[setup failed]"):
-		t.Errorf("the source with this fault does not build:\n%s", text)
-	case !strings.Contains(text, "--- FAIL: "+f.Test) && !strings.Contains(text, "panic:"):
-		t.Errorf("go test failed, %s did not:\n%s", f.Test, text)
-	default:
-		t.Logf("caught by %s.%s in %v: %s", f.Pkg, f.Test, time.Since(start).Round(100*time.Millisecond), firstFailure(text))
+	return string(out), err
+}
+
+// mustPass runs the faults' tests without a fault, because a test that always fails would catch any.
+func (s suite) mustPass(t *testing.T, faults []Fault) {
+	var names []string
+	for _, f := range faults {
+		names = append(names, f.Test)
+	}
+	out, err := s.run(t, "", strings.Join(names, "|"), "-test.v")
+	if err != nil {
+		t.Fatalf("the tests fail without a fault: %v\n%s", err, out)
+	}
+	for _, name := range names {
+		if !strings.Contains(out, "--- PASS: "+name+" ") {
+			testkit.Unavailable(t, "%s did not run:\n%s", name, out)
+		}
 	}
 }
 
-// seed writes the altered file and an overlay that puts it in the original's place.
-func seed(t *testing.T, module string, f Fault) (overlay string) {
-	t.Helper()
-	original, dir := f.find(t, module), t.TempDir()
-	altered := testkit.Write(t, filepath.Join(dir, filepath.Base(original)), bytes.Replace(testkit.Read(t, original), []byte(f.Old), []byte(f.New), 1))
-	data, err := json.Marshal(map[string]map[string]string{"Replace": {original: altered}})
-	must.OK(t, err)
-	return testkit.Write(t, filepath.Join(dir, "overlay.json"), data)
+// mustCatch requires the fault's test to fail or panic. A timeout does not count, because a slow machine causes one too.
+func (s suite) mustCatch(t *testing.T, f Fault) {
+	switch out, err := s.run(t, f.id(), f.Test); {
+	case err == nil:
+		t.Errorf("%s passes with this fault:\n%s", f.Test, out)
+	case strings.Contains(out, "panic: test timed out"):
+		t.Errorf("%s hangs with this fault:\n%s", f.Test, out)
+	case !strings.Contains(out, "--- FAIL: "+f.Test) && !strings.Contains(out, "panic:"):
+		t.Errorf("the program has failed, but not %s: %v\n%s", f.Test, err, out)
+	default:
+		t.Logf("caught by %s: %s", f.Test, firstFailure(out))
+	}
 }
 
 // firstFailure is the first thing that a failed test says, shortened.
