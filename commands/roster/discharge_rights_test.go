@@ -162,11 +162,14 @@ func TestAGrantDoesNotWidenTheRightToAFormerPatient(t *testing.T) {
 
 func TestANewPatientDoesNotInheritTheRuleOfAFormerOne(t *testing.T) {
 	level.SkipIfQuick(t)
-	w := newPolicyLedger(t, "querier: dr-a, statistics: [course, ecg], patients: [p-0001]")
+	w := newPolicyLedger(t, "querier: dr-a, statistics: [course, ecg, patients], patients: [p-0001]")
 	w.do(dischargePatient("p-0001", defaultAccess))
 	for _, p := range ids("p-0010 p-0011") { // each is the doctor's only patient
 		w.do(admitPatient(p, "gw-1", nil, ids("dr-a")))
 		must.Equal(t, w.State.Cluster().ShowsECG(p), false)
+		own := slices.DeleteFunc(w.State.Cluster().Rules("dr-a"), func(r config.Rule) bool { return !slices.Contains(r.Patients, p) })
+		must.Equal(t, len(own), 1)
+		must.Equal(t, own[0].Statistics, ids("course"))
 		w.do(dischargePatient(p, defaultAccess))
 	}
 	must.Equal(t, len(w.State.Cluster().Policy), 2)
