@@ -78,6 +78,7 @@ func TestFaultsAreCaught(t *testing.T) {
 	}
 	for _, pkg := range slices.Sorted(maps.Keys(byPackage)) {
 		t.Run(pkg, func(t *testing.T) {
+			t.Parallel() // with a fault, some tests wait for minutes
 			dir := filepath.Join(module, pkg)
 			tests := build(t, dir, shared)
 			tests.mustPass(t, byPackage[pkg])
