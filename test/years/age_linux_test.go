@@ -21,8 +21,9 @@ import (
 	"statnet/test/testkit"
 )
 
-// releasedDigests holds the beginning of the state's digest in d9791532, by day, with the usual rounds and sums.
-var releasedDigests = map[int]string{30: "c13f0f1e46b1", 100: "1031b8d5e760", 200: "62d60d9e8f4a", 365: "422cb2dcfe4f"}
+// releasedDigests holds the beginning of the state's digest in release 0.12, by day, with the usual rounds and sums.
+// The ledger has the newest protocol version, so a new version changes them.
+var releasedDigests = map[int]string{30: "58abb7d82088", 100: "12d31b478a93", 200: "87896c14e6ed", 365: "9be7b5c8edff"}
 
 // TestAge measures a reader's copy at each age in $DAYS. WATCH_EPOCHS=1 selects five-minute rounds.
 //
