@@ -79,9 +79,11 @@ func (s *strap) adapter() dbus.BusObject {
 	return s.bus.Object("org.bluez", dbus.ObjectPath("/org/bluez/"+s.name()))
 }
 
+// These are commands for [manage].
+const setPowered, setSecureConnections, setPrivacy = 0x05, 0x2d, 0x2f
+
 // setUpAdapter applies settings that bluetoothd can apply only to all its adapters at once.
 func (s *strap) setUpAdapter() error {
-	const setPowered, setSecureConnections, setPrivacy = 0x05, 0x2d, 0x2f
 	if _, err := s.adapter().GetProperty("org.bluez.Adapter1.Address"); err != nil {
 		return err
 	}
@@ -232,9 +234,15 @@ func (s *strap) register(t *testing.T) {
 		agents.Call("org.bluez.AgentManager1.RegisterAgent", 0, dbus.ObjectPath("/agent"), "NoInputNoOutput").Err,
 		s.adapter().SetProperty("org.bluez.Adapter1.Pairable", dbus.MakeVariant(true)),
 		s.adapter().Call("org.bluez.GattManager1.RegisterApplication", 0, dbus.ObjectPath("/strap"), noOptions).Err))
-	// The kernel may reject an advertisement just after a restart of the strap, which has power-cycled the adapter.
+	// After the quick power cycle of a restart, Debian 13's kernel may reject advertisements, as it does for an adapter that is off.
 	await(t, s.name()+" accepts the advertisement", func() error {
-		return s.adapter().Call("org.bluez.LEAdvertisingManager1.RegisterAdvertisement", 0, dbus.ObjectPath("/advertisement"), noOptions).Err
+		err := s.adapter().Call("org.bluez.LEAdvertisingManager1.RegisterAdvertisement", 0, dbus.ObjectPath("/advertisement"), noOptions).Err
+		if err != nil {
+			powered, _ := s.adapter().GetProperty("org.bluez.Adapter1.Powered")
+			t.Logf("%s, powered %v: %v", s.name(), powered, err)
+			return errors.Join(err, manage(s.index, setPowered, 1))
+		}
+		return nil
 	})
 }
 
