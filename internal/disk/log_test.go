@@ -297,6 +297,20 @@ func TestALogGoesBackAndForthBetweenBuilds(t *testing.T) {
 	}
 }
 
+func TestABucketThatLostItsFlagIsDamage(t *testing.T) {
+	o := newOldLog(t)
+	root, err := (&walker{file: bytes.NewReader(o.used)}).readMetas()
+	must.OK(t, err)
+	o.harm(t, root, func(p []byte) { native.PutUint32(p[pageHeader:], 0) })
+	_, asLog := OpenLog(o.path, "b")
+	_, withoutNames := OpenAfterCut(o.path) // as a gateway opens its store
+	for _, err := range []error{asLog, withoutNames} {
+		if _, ok := errors.AsType[*DamageError](err); !ok {
+			t.Errorf("error %v, want damage", err)
+		}
+	}
+}
+
 func TestASmallLogIsCheckedInFull(t *testing.T) {
 	o := newOldLog(t)
 	must.OK(t, os.Truncate(o.path, largeLog))
