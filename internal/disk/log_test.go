@@ -302,10 +302,9 @@ func TestABucketThatLostItsFlagIsDamage(t *testing.T) {
 	root, err := (&walker{file: bytes.NewReader(o.used)}).readMetas()
 	must.OK(t, err)
 	o.harm(t, root, func(p []byte) { native.PutUint32(p[pageHeader:], 0) })
-	_, asLog := OpenLog(o.path, "b")
-	_, withoutNames := OpenAfterCut(o.path) // as a gateway opens its store
-	for _, err := range []error{asLog, withoutNames} {
-		if _, ok := errors.AsType[*DamageError](err); !ok {
+	_, atStart := OpenLog(o.path, "b")
+	for _, err := range []error{atStart, CheckAfterCut(o.path, 0)} {
+		if !damaged(err) {
 			t.Errorf("error %v, want damage", err)
 		}
 	}

@@ -122,7 +122,7 @@ func TestPages(t *testing.T) {
 		{"a deeper one", chain(maxDepth + 1), false},
 	} {
 		file := bytes.Join(append([][]byte{make([]byte, 2*testPage)}, tt.pages...), nil)
-		w := &walker{path: "x.db", file: bytes.NewReader(file), size: testPage, pages: uint64(len(file) / testPage), seen: map[uint64]bool{}}
+		w := &walker{path: "x.db", file: bytes.NewReader(file), size: testPage, pages: uint64(len(file) / testPage), seen: map[uint64]bool{}, inBucket: true}
 		err := w.checkTree(2, nil, nil, 0)
 		if tt.good && err != nil || !tt.good && !damaged(err) {
 			t.Errorf("%s: %v, want it good: %t", tt.name, err, tt.good)
