@@ -81,9 +81,12 @@ func TestFaultsAreCaught(t *testing.T) {
 			t.Parallel() // with a fault, some tests wait for minutes
 			dir := filepath.Join(module, pkg)
 			tests := build(t, dir, shared)
-			tests.mustPass(t, byPackage[pkg])
+			control := tests.mustPass(t, byPackage[pkg])
 			for _, f := range byPackage[pkg] {
 				t.Run(f.Name, func(t *testing.T) {
+					if !strings.Contains(control, "--- PASS: "+f.Test+" ") {
+						testkit.Unavailable(t, "%s did not run:\n%s", f.Test, control)
+					}
 					if slices.Contains(others, f) {
 						build(t, dir, f.alone(t, module)).mustCatch(t, f)
 						return
@@ -118,7 +121,8 @@ func (s suite) run(t *testing.T, fault, pattern string, flags ...string) (string
 }
 
 // mustPass runs the faults' tests without a fault, because a test that always fails would catch any.
-func (s suite) mustPass(t *testing.T, faults []Fault) {
+// It returns their output.
+func (s suite) mustPass(t *testing.T, faults []Fault) string {
 	var names []string
 	for _, f := range faults {
 		names = append(names, f.Test)
@@ -127,14 +131,10 @@ func (s suite) mustPass(t *testing.T, faults []Fault) {
 	if err != nil {
 		t.Fatalf("the tests fail without a fault: %v\n%s", err, out)
 	}
-	for _, name := range names {
-		if !strings.Contains(out, "--- PASS: "+name+" ") {
-			testkit.Unavailable(t, "%s did not run:\n%s", name, out)
-		}
-	}
+	return out
 }
 
-// mustCatch requires the fault's test to fail or panic. A timeout does not count, because a slow machine causes one too.
+// mustCatch requires the fault's test to fail or panic. A test that hangs names no fault, so it does not count.
 func (s suite) mustCatch(t *testing.T, f Fault) {
 	switch out, err := s.run(t, f.id(), f.Test); {
 	case err == nil:
