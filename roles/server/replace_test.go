@@ -111,7 +111,7 @@ func TestSurvivorsEraseARetiredKey(t *testing.T) {
 // the file was rewritten.
 func TestAnInterruptedErasureIsCompleted(t *testing.T) {
 	v, seed := newVault(t, t.TempDir()+"/data"), bytes.Repeat([]byte("seed"), 8)
-	_, err := v.putIfAbsent(bucketSeed, setKey(1, 0b011), seed)
+	_, err := v.putIfAbsent(bucketSeed, setKey(1, 0b011), bytes.Repeat(seed, 1<<14)) // more pages than later writes reuse
 	must.OK(t, err)
 	testkit.Write(t, v.path+".new", "half a copy")
 	err = v.db.Update(func(tx *bolt.Tx) error {

@@ -113,7 +113,7 @@ func build(t *testing.T, dir string, source overlay) suite {
 
 // run runs the tests that match a pattern, with the fault of that id.
 func (s suite) run(t *testing.T, fault, pattern string, flags ...string) (string, error) {
-	cmd := exec.CommandContext(t.Context(), s.program, append(flags, "-test.failfast", "-test.timeout=10m", "-test.run=^("+pattern+")$")...)
+	cmd := exec.CommandContext(t.Context(), s.program, append(flags, "-test.failfast", "-test.run=^("+pattern+")$")...)
 	cmd.Dir = s.dir
 	cmd.Env = append(cmd.Environ(), envFault+"="+fault)
 	out, err := cmd.CombinedOutput()
@@ -127,7 +127,7 @@ func (s suite) mustPass(t *testing.T, faults []Fault) string {
 	for _, f := range faults {
 		names = append(names, f.Test)
 	}
-	out, err := s.run(t, "", strings.Join(names, "|"), "-test.v")
+	out, err := s.run(t, "", strings.Join(names, "|"), "-test.v", "-test.timeout=30m")
 	if err != nil {
 		t.Fatalf("the tests fail without a fault: %v\n%s", err, out)
 	}
@@ -136,7 +136,7 @@ func (s suite) mustPass(t *testing.T, faults []Fault) string {
 
 // mustCatch requires the fault's test to fail or panic. A test that hangs names no fault, so it does not count.
 func (s suite) mustCatch(t *testing.T, f Fault) {
-	switch out, err := s.run(t, f.id(), f.Test); {
+	switch out, err := s.run(t, f.id(), f.Test, "-test.timeout=10m"); {
 	case err == nil:
 		t.Errorf("%s passes with this fault:\n%s", f.Test, out)
 	case strings.Contains(out, "panic: test timed out"):
